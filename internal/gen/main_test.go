@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/gen/repo"
-	"example.com/redislock/internal/gen/source"
-	"example.com/redislock/internal/repotest"
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/repo/repotest"
+	"example.com/redislock/internal/tools/source"
 )
 
 func TestUnknownCommandPrintsUsage(t *testing.T) {

@@ -2,18 +2,18 @@
 //
 // On real servers:
 //
-//	contract      the conformance suite
-//	faults        mutual exclusion and progress, for each topology and fault
-//	goredis       cluster routing and hooks, on each supported go-redis version
-//	outage        how long deployments, failovers and restarts delay many holders and waiters
-//	realredis     ACLs, eviction, split brain, hung servers, load, and the fair lock's pub/sub
-//	transactions  the order of lock and transaction, on PostgreSQL
+//	contract             the conformance suite
+//	hooks-and-routing    go-redis hooks and cluster routing, on each supported go-redis version
+//	realredis            ACLs, eviction, split brain, hung servers, load, the fair lock's pub/sub
+//	recovery-time        how long deployments, failovers and restarts delay holders and waiters
+//	safety-under-faults  mutual exclusion and progress, for each topology and fault
+//	sql-transactions     the order of lock and transaction, on PostgreSQL
 //
 // Mostly in virtual time or on miniredis:
 //
-//	NN-chapter    corner cases and schedule searches for one lock
-//	compat        compatibility with released versions
-//	passwords     no password appears in errors or logs
+//	NN-chapter           corner cases and model checking for one lock
+//	compat               compatibility with released versions
+//	password-leaks       no password appears in errors or logs
 //
 // A test is skipped if its server is not installed. REDISLOCK_LONG=1 enables the slow tests.
 package integration

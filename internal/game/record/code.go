@@ -12,9 +12,9 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/gen/source"
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/tools/source"
 )
 
 // origin identifies the code to highlight for a client: a script, a line of Go, or the fencing

@@ -3,18 +3,18 @@ package watchdog_test
 import (
 	"testing"
 
-	"example.com/redislock/internal/explore"
+	"example.com/redislock/internal/modelcheck"
 	"example.com/redislock/internal/sim"
 )
 
 // Explores every interleaving of two clients and their renewals, with an expiry and one crash at
 // any step.
 func TestExplore(t *testing.T) {
-	explore.All(t, "04", "AB", sim.Plan{Crashes: 1, Renewals: 1})
+	modelcheck.All(t, "04", "AB", sim.Plan{Crashes: 1, Renewals: 1})
 }
 
 // A hung renewal is retried, and the first copy arrives before the retry, after it, or never. In
 // every case the holder stops before the key expires.
 func TestExploreOverlappingRenewals(t *testing.T) {
-	explore.All(t, "04", "A", sim.Plan{Renewals: 3})
+	modelcheck.All(t, "04", "A", sim.Plan{Renewals: 3})
 }

@@ -3,7 +3,7 @@ package redlock_test
 import (
 	"testing"
 
-	"example.com/redislock/internal/explore"
+	"example.com/redislock/internal/modelcheck"
 	"example.com/redislock/internal/sim"
 )
 
@@ -13,10 +13,10 @@ func TestExplore(t *testing.T) {
 	skipIfShort(t)
 	limit := max(500, sim.Long(20_000))
 	t.Run("a node dies", func(t *testing.T) {
-		explore.All(t, "06", "AB", sim.Plan{Outages: 1, MaxSchedules: limit})
+		modelcheck.All(t, "06", "AB", sim.Plan{Outages: 1, MaxSchedules: limit})
 	})
 	t.Run("a client crashes, a reply is lost", func(t *testing.T) {
-		explore.All(t, "06", "AB", sim.Plan{Crashes: 1, LostReplies: 1, MaxSchedules: limit})
+		modelcheck.All(t, "06", "AB", sim.Plan{Crashes: 1, LostReplies: 1, MaxSchedules: limit})
 	})
 }
 
@@ -27,10 +27,10 @@ func TestExploreFindsTheLimits(t *testing.T) {
 		t.Skip("too slow under the race detector")
 	}
 	t.Run("a node comes back empty", func(t *testing.T) {
-		explore.All(t, "06", "AB", sim.Plan{EmptyRestarts: 1, MaxSchedules: 500}, sim.TwoValidLeases)
+		modelcheck.All(t, "06", "AB", sim.Plan{EmptyRestarts: 1, MaxSchedules: 500}, sim.TwoValidLeases)
 	})
 	t.Run("a clock jumps", func(t *testing.T) {
-		explore.All(t, "06", "AB", sim.Plan{ClockJumps: 1, MaxSchedules: 500}, sim.TwoValidLeases)
+		modelcheck.All(t, "06", "AB", sim.Plan{ClockJumps: 1, MaxSchedules: 500}, sim.TwoValidLeases)
 	})
 }
 

@@ -94,7 +94,7 @@ func commandFlags(t *testing.T) (lines []string) {
 		"07-failover-demo/monitor/audit": "audit",
 		"docs/benchmarks":                "benchmarks",
 		"internal/story":                 "go test",
-		"internal/explore":               "go test",
+		"internal/modelcheck":            "go test",
 	} {
 		for _, source := range sources(t, dir) {
 			for _, match := range flagPattern.FindAllStringSubmatch(source, -1) {

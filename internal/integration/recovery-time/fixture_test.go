@@ -1,0 +1,143 @@
+package recovery_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/redistest"
+)
+
+const (
+	ttl         = 10 * time.Second // a renewal is due during the outage or soon after it
+	longestWork = 3 * time.Second
+	downtime    = 1500 * time.Millisecond
+	waitTimeout = time.Minute
+
+	fewHolders  = 20
+	manyHolders = 200
+)
+
+var (
+	long       = os.Getenv("REDISLOCK_LONG") != ""
+	persistent = []string{"--appendonly", "yes", "--appendfsync", "no"}
+)
+
+func chapters() []locks.Chapter {
+	if long {
+		return slices.Clone(locks.All[3:])
+	}
+	return []locks.Chapter{locks.Watchdog, locks.Redlock}
+}
+
+// fixture is one chapter's locker and its servers.
+type fixture struct {
+	chapter locks.Chapter
+	locker  locks.Locker
+	servers []*redistest.Server
+	proxies []*redistest.Proxy // stand in for the servers' DNS names
+}
+
+// forEachLock runs a subtest for each chapter, on new servers that are started with args. Long
+// runs are sequential, because of their load.
+func forEachLock(t *testing.T, all []locks.Chapter, args []string, test func(*testing.T, fixture)) {
+	if !long {
+		t.Parallel()
+	}
+	for _, ch := range all {
+		t.Run(ch.Dir, func(t *testing.T) {
+			if !long {
+				t.Parallel()
+			}
+			test(t, newFixture(t, ch, args))
+		})
+	}
+}
+
+func newFixture(t *testing.T, ch locks.Chapter, serverArgs []string) fixture {
+	f := fixture{chapter: ch}
+	var clients []redis.UniversalClient
+	for range ch.Nodes {
+		server := redistest.Start(t, serverArgs...)
+		proxy := redistest.NewProxy(t, server.Addr())
+		f.servers = append(f.servers, server)
+		f.proxies = append(f.proxies, proxy)
+		clients = append(clients, proxy.Client(t, func(o *redis.Options) { o.PoolSize = 100 }))
+	}
+	f.locker = ch.New(locks.Options{RequestTimeout: time.Second}, clients...)
+	return f
+}
+
+func lockNames(prefix string, count int) []string {
+	names := make([]string, count)
+	for i := range names {
+		names[i] = prefix + strconv.Itoa(i)
+	}
+	return names
+}
+
+func (f fixture) acquireAll(t *testing.T, names []string) []locks.Lock {
+	held := make([]locks.Lock, len(names))
+	errs := make([]error, len(names))
+	var wg sync.WaitGroup
+	for i, name := range names {
+		wg.Go(func() { held[i], errs[i] = f.locker.Lock(t.Context(), name, ttl) })
+	}
+	wg.Wait()
+	require.NoError(t, errors.Join(errs...))
+	return held
+}
+
+func unlockOnce(lock locks.Lock) error { return lock.Unlock(context.Background()) }
+
+// startWaiters starts a waiter for each name, and returns once each has found its lock busy.
+// Calling wait blocks until all have acquired and released, and returns when each acquired.
+func (f fixture) startWaiters(
+	t *testing.T, names []string, unlock func(locks.Lock) error,
+) (wait func() []time.Time) {
+	acquired := make([]time.Time, len(names))
+	var tried, finished sync.WaitGroup
+	tried.Add(len(names))
+	for i, name := range names {
+		finished.Go(func() {
+			ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+			defer cancel()
+			_, err := f.locker.TryLock(ctx, name, ttl)
+			assert.Error(t, err, "%s should be busy", name)
+			tried.Done()
+
+			lock, err := f.locker.Lock(ctx, name, ttl)
+			acquired[i] = time.Now()
+			if assert.NoError(t, err) {
+				assert.NoError(t, unlock(lock))
+			}
+		})
+	}
+	t.Cleanup(finished.Wait)
+	tried.Wait()
+	return func() []time.Time {
+		finished.Wait()
+		return acquired
+	}
+}
+
+// summarize describes the delays between from[i] and to[i].
+func summarize(from, to []time.Time) string {
+	var delays []time.Duration
+	for i := range from {
+		delays = append(delays, to[i].Sub(from[i]).Round(10*time.Millisecond))
+	}
+	slices.Sort(delays)
+	return fmt.Sprintf("%v to %v, median %v", delays[0], slices.Max(delays), delays[len(delays)/2])
+}

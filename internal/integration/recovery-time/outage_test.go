@@ -1,0 +1,147 @@
+// Package recovery_test measures how planned outages affect many holders and waiters on real
+// servers. With -v it prints the measured delays.
+//
+// By default it runs locks 04 and 06 with 20 holders. With REDISLOCK_LONG=1 it runs locks 03 to
+// 07, with 200 holders in the outages that must not lose a lock.
+package recovery_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/redistest"
+)
+
+// C2: the replica is promoted, and the DNS name follows. Open connections stay on the old primary.
+func TestPlannedFailover(t *testing.T) {
+	forEachLock(t, chapters(), persistent, func(t *testing.T, f fixture) {
+		var replicas []*redistest.Server
+		for _, server := range f.servers {
+			replicas = append(replicas, server.StartReplica())
+		}
+		f.requireNoLockLost(t, func() {
+			for i, server := range f.servers {
+				server.FailOverTo(replicas[i])
+				time.Sleep(200 * time.Millisecond) // the DNS update
+				f.proxies[i].Move(replicas[i].Addr())
+			}
+		})
+		awaitNoLocks(t, replicas)
+	})
+}
+
+// C1, C3: each server in turn restarts with its data.
+func TestRestart(t *testing.T) {
+	forEachLock(t, chapters(), persistent, func(t *testing.T, f fixture) {
+		f.requireNoLockLost(t, func() {
+			for _, server := range f.servers {
+				restart(server)
+			}
+		})
+		awaitNoLocks(t, f.servers)
+	})
+}
+
+// A Redis that restarts empty violates mutual exclusion: the waiters acquire at once, and the
+// holders find out only at their next renewal.
+func TestRestartWithoutData(t *testing.T) {
+	renewing := slices.DeleteFunc(chapters(), func(ch locks.Chapter) bool {
+		return ch.ErrLockLost == nil || ch.Nodes > 1
+	})
+	forEachLock(t, renewing, nil, func(t *testing.T, f fixture) {
+		names := lockNames("order:", fewHolders)
+		notified := make([]time.Time, len(names))
+		var holders sync.WaitGroup
+		for i, lock := range f.acquireAll(t, names) {
+			holders.Go(func() {
+				ctx := lock.(locks.Lease).Context()
+				select {
+				case <-ctx.Done():
+				case <-time.After(waitTimeout):
+				}
+				notified[i] = time.Now()
+				assert.ErrorIs(t, context.Cause(ctx), f.chapter.ErrLockLost)
+			})
+		}
+		wait := f.startWaiters(t, names, unlockOnce)
+		restart(f.servers[0])
+		restarted := slices.Repeat([]time.Time{time.Now()}, len(names))
+		acquired := wait()
+		holders.Wait()
+
+		for i := range names {
+			require.Less(t, restarted[i].Sub(acquired[i]), time.Second, "acquired before the restart")
+		}
+		t.Log("from the restart to the next holder:", summarize(restarted, acquired))
+		t.Log("from the restart until the old holder is notified:", summarize(restarted, notified))
+		t.Log("two holders for:", summarize(acquired, notified))
+	})
+}
+
+// requireNoLockLost runs an outage while many locks each have a holder and a waiter. No lease may
+// be lost, every waiter must acquire, and every lock must be released.
+func (f fixture) requireNoLockLost(t *testing.T, outage func()) {
+	names := lockNames("order:", fewHolders)
+	if long {
+		names = lockNames("order:", manyHolders)
+	}
+
+	// On a busy machine the outage can outlast Unlock, which then reports an unknown outcome.
+	var retries atomic.Int32
+	unlock := func(lock locks.Lock) (err error) {
+		for range 10 {
+			err = unlockOnce(lock)
+			if err == nil || errors.Is(err, f.chapter.ErrNotHeld) {
+				break
+			}
+			retries.Add(1)
+		}
+		return err
+	}
+
+	held := f.acquireAll(t, names)
+	wait := f.startWaiters(t, names, unlock)
+	released := make([]time.Time, len(held))
+	var holders sync.WaitGroup
+	for i, lock := range held {
+		holders.Go(func() {
+			// Holders finish before, during and after the outage.
+			time.Sleep(longestWork * time.Duration(i) / time.Duration(len(held)))
+			released[i] = time.Now()
+			if lease, ok := lock.(locks.Lease); ok {
+				assert.NoError(t, context.Cause(lease.Context()))
+			}
+			assert.NoError(t, unlock(lock))
+		})
+	}
+	start := time.Now()
+	outage()
+	t.Log("the outage lasted", time.Since(start))
+	holders.Wait()
+	t.Log("from Unlock to the next holder:", summarize(released, wait()))
+	t.Logf("%d releases needed %d retries", 2*len(held), retries.Load())
+}
+
+func restart(server *redistest.Server) {
+	server.Crash()
+	time.Sleep(downtime)
+	server.Restart()
+}
+
+// awaitNoLocks polls, because Redlock's Unlock does not wait for the nodes outside its quorum.
+func awaitNoLocks(t *testing.T, servers []*redistest.Server) {
+	for _, server := range servers {
+		admin := server.Client(t)
+		empty := func() bool { return len(admin.Keys(t.Context(), "lock:*").Val()) == 0 }
+		require.Eventually(t, empty, ttl, 20*time.Millisecond)
+	}
+}

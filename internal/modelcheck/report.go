@@ -1,0 +1,58 @@
+package modelcheck
+
+import (
+	"fmt"
+	"strings"
+
+	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/term"
+)
+
+// format describes the search's bounds, its result, and each shortest counterexample.
+func (s *search) format(test string, r sim.Report) string {
+	var out strings.Builder
+	clients := strings.Join(strings.Split(s.clients, ""), ", ")
+	fmt.Fprintf(&out, "\n%s: clients %s; a key can expire at any step\n", s.lock.Dir, clients)
+	for _, bound := range []struct {
+		name  string
+		limit int
+	}{
+		{"client crashes", s.limits.Crashes},
+		{"lost replies", s.limits.LostReplies},
+		{"delivered renewals", s.limits.Renewals},
+		{"node outages", s.limits.Outages},
+		{"node restarts without data", s.limits.EmptyRestarts},
+		{"clock jumps", s.limits.ClockJumps},
+	} {
+		if bound.limit > 0 {
+			fmt.Fprintf(&out, "%s: up to %d, at any step\n", bound.name, bound.limit)
+		}
+	}
+
+	scope := "partial"
+	if r.Exhaustive {
+		scope = "exhaustive"
+	}
+	fmt.Fprintf(&out, "%s search: %d schedules of up to %d steps, %d distinct states\n",
+		scope, r.Schedules, r.Longest, r.States)
+	fmt.Fprintf(&out, "schedules with a violation: %d\n", r.Broken)
+	for _, c := range r.Shortest {
+		fmt.Fprintf(&out, "\nShortest counterexample for %q:\n\n", c.Finding.Verdict)
+		out.WriteString(timeline.Render(c.History, c.Finding, term.Stdout))
+		fmt.Fprintf(&out, "\nTo replay it:\n%s\n", s.replayCommand(test, c.Schedule))
+	}
+	fmt.Fprintf(&out, "\n(%.0f schedules per second)\n", float64(r.Schedules)/r.Elapsed.Seconds())
+	return out.String()
+}
+
+func (s *search) replayCommand(test, schedule string) string {
+	return strings.Join([]string{
+		"go test -v ./internal/integration/" + s.lock.Dir,
+		"-run " + shellQuote(test+"$"),
+		"-schedule=" + shellQuote(schedule),
+	}, " \\\n    ")
+}
+
+// shellQuote protects the ! and ' of a schedule from the shell.
+func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

@@ -1,0 +1,96 @@
+// Chaptersync keeps the code that the locks share identical. Each lock is self-contained, so that it
+// can be copied, and therefore has its own copy of that code.
+//
+//	make sync            check that the locks differ only as differences.txt records
+//	make sync CH=04      first overwrite the shared code of the other locks with that of chapter 04
+//	make sync ACCEPT=1   record the current differences as intended
+package main
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"example.com/redislock/internal/tools/textdiff"
+)
+
+// differencesFile records how each lock is meant to differ from the one that it builds on.
+const differencesFile = "internal/tools/chaptersync/differences.txt"
+
+// A pair is a lock and the lock that it builds on.
+type pair struct{ base, derived string }
+
+var pairs = []pair{
+	{"01-naive-setnx", "02-set-nx-px"},
+	{"02-set-nx-px", "03-safe-release"},
+	{"03-safe-release", "04-watchdog"},
+	{"04-watchdog", "04-watchdog/fair"},
+	{"04-watchdog", "05-reentrant"},
+	{"04-watchdog", "06-redlock"},
+	{"06-redlock", "07-failover-demo"},
+}
+
+// twins are shared files in locks that do not build on each other.
+var twins = []filePair{{pair{"04-watchdog/fair", "07-failover-demo"}, "slot.go"}}
+
+func main() {
+	from := flag.String("from", "", "copy shared code from this `chapter`, such as 04 or fair")
+	accept := flag.Bool("accept", false, "record the remaining differences as intended")
+	flag.Parse()
+	if err := run(*from, *accept); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+// run works in the current directory, which must be the root of the repository.
+func run(from string, accept bool) error {
+	recorded, err := readText(differencesFile)
+	if err != nil {
+		return err
+	}
+	files, err := commonFiles()
+	if err != nil {
+		return err
+	}
+	if from != "" {
+		dir, err := findChapter(from)
+		if err != nil {
+			return err
+		}
+		if err := propagate(files, dir, recorded); err != nil {
+			return err
+		}
+	}
+
+	actual, err := describeDifferences(files)
+	if err != nil {
+		return err
+	}
+	if accept {
+		return os.WriteFile(differencesFile, []byte(actual), 0o644)
+	}
+	if actual == recorded {
+		return nil
+	}
+	return fmt.Errorf("the chapters differ in new ways:\n\n%s\n"+
+		"To copy a change to the other chapters: make sync CH=<the chapter that you edited>\n"+
+		"Declarations that already differed must be edited by hand.\n"+
+		"If the difference is intended: make sync ACCEPT=1",
+		textdiff.Unified(textdiff.Side{Name: differencesFile, Text: recorded},
+			textdiff.Side{Name: "now", Text: actual}))
+}
+
+// findChapter returns the directory of a chapter such as "04" or "fair".
+func findChapter(name string) (string, error) {
+	for _, p := range pairs {
+		for _, dir := range []string{p.base, p.derived} {
+			if short, _, _ := strings.Cut(filepath.Base(dir), "-"); short == name {
+				return dir, nil
+			}
+		}
+	}
+	return "", fmt.Errorf("unknown chapter %q: use a number such as 04, or fair", name)
+}

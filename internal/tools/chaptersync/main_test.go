@@ -1,0 +1,66 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestChaptersAreInSync(t *testing.T) {
+	t.Chdir("../../..")
+	if err := run("", false); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestSyncCopiesSharedCode(t *testing.T) {
+	chdirToCopy(t)
+	edit(t, "05-reentrant/timeout.go", "// contextErr is", "// contextErr is EDITED")
+	edit(t, "05-reentrant/wait.go", "// waitState", "const added = 1\n\n// waitState")
+	require.ErrorContains(t, run("", false), "EDITED")
+
+	require.NoError(t, run("05", false))
+	assert.Contains(t, read(t, "01-naive-setnx/timeout.go"), "EDITED")
+	assert.NotContains(t, read(t, "01-naive-setnx/timeout.go"), "inFuture")
+	assert.Contains(t, read(t, "07-failover-demo/wait.go"), "const added")
+	assert.Contains(t, read(t, "07-failover-demo/wait.go"), "package failover")
+}
+
+func TestSyncReportsChangeThatItCannotCopy(t *testing.T) {
+	chdirToCopy(t)
+	edit(t, "05-reentrant/scripts.go", "depth > 1", "depth > 2")
+
+	assert.ErrorContains(t, run("05", false), "depth > 2")
+	assert.NotContains(t, read(t, "04-watchdog/scripts.go"), "depth")
+	assert.NoError(t, run("", true))
+	assert.NoError(t, run("", false))
+	assert.ErrorContains(t, run("99", false), "unknown chapter")
+}
+
+// chdirToCopy makes the test work on a copy of the locks.
+func chdirToCopy(t *testing.T) {
+	t.Chdir("../../..")
+	dirs, err := filepath.Glob("[0-9][0-9]-*")
+	require.NoError(t, err)
+	root := t.TempDir()
+	for _, dir := range append(dirs, filepath.Dir(differencesFile)) {
+		require.NoError(t, os.CopyFS(filepath.Join(root, dir), os.DirFS(dir)))
+	}
+	t.Chdir(root)
+}
+
+func read(t *testing.T, path string) string {
+	text, err := readText(path)
+	require.NoError(t, err)
+	return text
+}
+
+func edit(t *testing.T, path, before, after string) {
+	text := read(t, path)
+	require.Contains(t, text, before)
+	require.NoError(t, os.WriteFile(path, []byte(strings.Replace(text, before, after, 1)), 0o644))
+}

@@ -1,0 +1,171 @@
+package copylock
+
+import (
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/repo/repotest"
+	"example.com/redislock/internal/tools/source"
+)
+
+// fixture is a repository with a chapter 03, and a module to copy it into.
+type fixture struct {
+	t    *testing.T
+	repo *repo.Repo
+	dest string
+}
+
+func newFixture(t *testing.T) *fixture {
+	r := repotest.New(t, source.Files{
+		"LICENSE": "MIT License\n",
+		"03-three/lock.go": "// Package three is a lock.\npackage three\n\n" +
+			"func New(nodes []int) {}\n",
+		"03-three/options.go": "package three\n\ntype Option int\n",
+		"03-three/lock_test.go": "package three_test\n\n" +
+			"import \"example.com/redislock/03-three\"\n",
+		"03-three/race_test.go": "package three_test\n",
+
+		monitorDir + "/hook_test.go": "package monitor\n",
+		monitorDir + "/audit/main.go": "package main\n\n" +
+			"import \"example.com/redislock/07-failover-demo/monitor\"\n",
+		monitorDir + "/alerts.yml": "url: https://example.com/redislock/" + monitorDir + "/README.md\n",
+		monitorDir + "/README.md": "[a](../README.md) [b](alerts.yml) [c](hook_test.go) " +
+			"[d](../../docs/production.md#x)\n<!-- not run -->\ngo run ./" + monitorDir + "/audit\n",
+		runbookPage: "[a](../" + monitorDir + "/README.md#x) [b](#y) [c](https://redis.io)\n",
+	})
+	module := repotest.Dir(t, source.Files{"go.mod": "module example.com/shop\n"})
+	return &fixture{t: t, repo: r, dest: filepath.Join(module, "internal", "lock")}
+}
+
+// lift copies chapter 03 and returns what was printed.
+func (f *fixture) lift(opts Options) (string, error) {
+	opts.Lock = "03"
+	opts.Dest = f.dest
+	var out strings.Builder
+	err := Run(f.repo, opts, &out)
+	return out.String(), err
+}
+
+func (f *fixture) mustLift(opts Options) string {
+	f.t.Helper()
+	out, err := f.lift(opts)
+	require.NoError(f.t, err)
+	return out
+}
+
+func (f *fixture) path(name string) string { return filepath.Join(f.dest, name) }
+
+func (f *fixture) read(name string) string { return repotest.ReadFile(f.t, f.path(name)) }
+
+func (f *fixture) write(name, text string) {
+	require.NoError(f.t, source.Files{name: text}.Write(f.dest))
+}
+
+func TestFirstCopy(t *testing.T) {
+	f := newFixture(t)
+	f.write("LICENSE", "the user's licence")
+	out := f.mustLift(Options{Package: "mine"})
+
+	assert.Equal(t, "// Copied from example.com/redislock/03-three, commit unknown. "+
+		"See LICENSE.redislock.\n\n"+
+		"// Package mine is a lock.\npackage mine\n\nfunc New(nodes []int) {}\n", f.read("lock.go"))
+	assert.Contains(t, f.read("lock_test.go"),
+		"package mine_test\n\nimport three \"example.com/shop/internal/lock\"\n")
+	assert.Contains(t, f.read("smoke_test.go"), "New(nodes)")
+	assert.NoFileExists(t, f.path("race_test.go"))
+	assert.Equal(t, "MIT License\n", f.read("LICENSE.redislock"))
+	assert.Equal(t, "the user's licence", f.read("LICENSE"))
+	assert.Contains(t, out, "  go get github.com/redis/go-redis/v9@v9.22.0\n")
+	assert.Contains(t, out, "  go test ./internal/lock\n")
+}
+
+func TestDefaultPackageName(t *testing.T) {
+	f := newFixture(t)
+	f.mustLift(Options{})
+	assert.Equal(t, "three", source.PackageName(f.read("lock.go")))
+
+	f.mustLift(Options{Force: true, Package: "mine"})
+	f.mustLift(Options{Force: true})
+	assert.Equal(t, "mine", source.PackageName(f.read("lock.go")), "an update keeps the name")
+}
+
+func TestInvalidOptions(t *testing.T) {
+	f := newFixture(t)
+	for want, opts := range map[string]Options{
+		"make lift CH=04 DEST=":          {Lock: "03"},
+		`no chapter "9"`:                 {Lock: "9", Dest: f.dest},
+		"lock 02 is deliberately flawed": {Lock: "02", Dest: f.dest},
+		"mod init x":                     {Lock: "03", Dest: filepath.Join(t.TempDir(), "x", "lock")},
+		"inside this repository":         {Lock: "03", Dest: f.repo.Path("~/shop/lock")},
+		"could not be imported":          {Lock: "03", Dest: f.path("my lock")},
+		"not a valid package name":       {Lock: "03", Dest: f.dest, Package: "my-lock"},
+		"only WITH=monitor":              {Lock: "03", Dest: f.dest, With: "metrics"},
+	} {
+		assert.ErrorContains(t, Run(f.repo, opts, io.Discard), want)
+	}
+	assert.NoDirExists(t, f.dest)
+}
+
+func TestMonitorRefersToItsNewLocation(t *testing.T) {
+	f := newFixture(t)
+	f.mustLift(Options{With: "monitor"})
+	for name, want := range map[string]string{
+		"audit/main.go": `import "example.com/shop/internal/lock/monitor"`,
+		"alerts.yml":    "https://example.com/redislock/internal/lock/monitor/README.md",
+		"README.md": "a [b](alerts.yml) c [d](production.md#x)\n" +
+			"go run ./internal/lock/monitor/audit\n\nCopied from",
+		"production.md": "[a](README.md#x) [b](#y) [c](https://redis.io)\n",
+	} {
+		assert.Contains(t, f.read("monitor/"+name), want)
+	}
+	assert.NoFileExists(t, f.path("monitor/hook_test.go"))
+}
+
+func TestCheckDependencies(t *testing.T) {
+	const requireRedis = "require github.com/redis/go-redis/v9 "
+	get := []string{"go get " + goRedis.get}
+	for _, tc := range []struct {
+		goMod, note string
+		commands    []string
+	}{
+		{"go 1.24", "go-redis: needs v9.19.0 or later", get},
+		{requireRedis + "v9.24.1", "you have v9.24.1", nil},
+		{requireRedis + "v9.5.1 // indirect", "you have v9.5.1", get},
+		{"go 1.21.3", "needs 1.24 or later; your go.mod says 1.21.3", get},
+	} {
+		module := repotest.Dir(t, source.Files{"go.mod": "module shop\n" + tc.goMod})
+		dest, err := openDestination(repotest.New(t, nil), module)
+		require.NoError(t, err)
+		notes, commands := checkDependencies(dest, []dependency{goRedis})
+		assert.Contains(t, strings.Join(notes, "\n"), tc.note)
+		assert.Equal(t, tc.commands, commands)
+
+		require.NoError(t, source.Files{"vendor/modules.txt": ""}.Write(module))
+		_, commands = checkDependencies(dest, []dependency{goRedis})
+		assert.Equal(t, append(tc.commands, "go mod vendor"), commands)
+	}
+}
+
+func TestCommitNotesUncommittedChanges(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("git is not installed")
+	}
+	r := newFixture(t).repo
+	const config = "-c user.name=x -c user.email=x@example.com -c commit.gpgsign=false "
+	for _, command := range []string{"init", "add .", config + "commit -m x"} {
+		output, status, err := r.Exec(os.Environ(), "git", strings.Fields(command)...)
+		require.NoError(t, err)
+		require.Zero(t, status, output)
+	}
+	require.NoError(t, source.Files{"03-three/options.go": "edited"}.Write(r.Root))
+	assert.Regexp(t, `^[0-9a-f]+$`, commit(r, "03-three", []string{"lock.go"}))
+	assert.Regexp(t, `^[0-9a-f]+ with changes$`, commit(r, "03-three", []string{"options.go"}))
+}

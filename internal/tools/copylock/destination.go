@@ -1,0 +1,118 @@
+package copylock
+
+import (
+	"fmt"
+	"go/build"
+	"go/token"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/mod/modfile"
+	"golang.org/x/mod/module"
+
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/source"
+)
+
+// destination is the directory in the user's module that receives the lock.
+type destination struct {
+	moduleRoot string
+	relative   string // slash-separated, from moduleRoot: "internal/lock"
+	goMod      *modfile.File
+}
+
+func openDestination(r *repo.Repo, dir string) (destination, error) {
+	absolute, err := filepath.Abs(dir)
+	if err != nil {
+		return destination{}, err
+	}
+	root, err := repo.ModuleRoot(absolute)
+	if err != nil {
+		return destination{}, noModuleError(dir)
+	}
+	if sameFile(root, r.Root) {
+		return destination{}, fmt.Errorf("%s is inside this repository: "+
+			"name a directory in your own module, and write $HOME instead of ~", dir)
+	}
+	relative, err := filepath.Rel(root, absolute)
+	if err != nil {
+		return destination{}, err
+	}
+	goMod, err := readGoMod(filepath.Join(root, "go.mod"))
+	if err != nil {
+		return destination{}, err
+	}
+	d := destination{moduleRoot: root, relative: filepath.ToSlash(relative), goMod: goMod}
+	if err := module.CheckImportPath(d.importPath()); err != nil {
+		return destination{}, fmt.Errorf("the copy could not be imported: %w", err)
+	}
+	return d, nil
+}
+
+// path returns the file system path of a file in the destination.
+func (d destination) path(name string) string {
+	return filepath.Join(d.moduleRoot, d.relative, name)
+}
+
+func (d destination) importPath() string {
+	return path.Join(d.goMod.Module.Mod.Path, d.relative)
+}
+
+// goFiles returns the Go files that a build or test of the destination would compile. It is used
+// only for defaults and warnings, so it skips what it cannot read.
+func (d destination) goFiles() source.Files {
+	files := source.Files{}
+	entries, _ := os.ReadDir(d.path("."))
+	for _, entry := range entries {
+		name := entry.Name()
+		if included, _ := build.Default.MatchFile(d.path("."), name); !included {
+			continue
+		}
+		if text, err := source.ReadText(d.path(name)); err == nil && source.PackageName(text) != "" {
+			files[name] = text
+		}
+	}
+	return files
+}
+
+// packageName returns the name of the package that is already in the destination, if any.
+func (d destination) packageName() string {
+	files := d.goFiles()
+	if len(files) == 0 {
+		return ""
+	}
+	return strings.TrimSuffix(source.PackageName(files[files.Names()[0]]), "_test")
+}
+
+func readGoMod(file string) (*modfile.File, error) {
+	text, err := source.ReadText(file)
+	if err != nil {
+		return nil, err
+	}
+	goMod, err := modfile.ParseLax(file, []byte(text), nil)
+	if err != nil {
+		return nil, err
+	}
+	if goMod.Module == nil {
+		return nil, fmt.Errorf("%s has no module directive", file)
+	}
+	return goMod, nil
+}
+
+func noModuleError(dir string) error {
+	parent := filepath.ToSlash(filepath.Dir(filepath.Clean(dir)))
+	name := path.Base(parent)
+	if !token.IsIdentifier(name) {
+		name = "shop"
+	}
+	return fmt.Errorf("%s is not in a Go module. Create one, then run this command again:\n"+
+		"  mkdir -p %s\n  go -C %s mod init %s", dir, parent, parent, name)
+}
+
+func sameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}

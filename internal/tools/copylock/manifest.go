@@ -1,0 +1,62 @@
+package copylock
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.com/redislock/internal/tools/source"
+)
+
+// manifestFile is written beside the lock, in the format of sha256sum.
+const manifestFile = "redislock.sum"
+
+// manifest maps the name of each file that lift wrote to the checksums that it may have while
+// unmodified.
+type manifest map[string][]string
+
+var manifestLine = regexp.MustCompile(`^([0-9a-f]{64})\s+(\S+)$`)
+
+// parseManifest skips lines that it does not understand, such as merge conflict markers, and
+// reports whether it understood all. Skipping is safe: a file without a checksum is backed up.
+func parseManifest(text string) (m manifest, valid bool) {
+	m = manifest{}
+	valid = true
+	for _, line := range source.Lines(text) {
+		line = strings.TrimSpace(line)
+		if line == "" {
+			continue
+		}
+		match := manifestLine.FindStringSubmatch(line)
+		if match == nil || !fs.ValidPath(match[2]) || !filepath.IsLocal(match[2]) {
+			valid = false
+			continue
+		}
+		sum, name := match[1], match[2]
+		m[name] = append(m[name], sum)
+	}
+	return m, valid
+}
+
+func (m manifest) names() []string { return slices.Sorted(maps.Keys(m)) }
+
+func (m manifest) matches(name, text string) bool {
+	return slices.Contains(m[name], checksum(text))
+}
+
+func (m manifest) String() string {
+	var text strings.Builder
+	for _, name := range m.names() {
+		for _, sum := range m[name] {
+			fmt.Fprintf(&text, "%s  %s\n", sum, name)
+		}
+	}
+	return text.String()
+}
+
+func checksum(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }

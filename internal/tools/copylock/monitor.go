@@ -1,0 +1,87 @@
+package copylock
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"strings"
+
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/source"
+)
+
+// WITH=monitor copies the monitor without its tests, and the runbook.
+const (
+	monitorDir  = "07-failover-demo/monitor"
+	runbookPage = "docs/production.md"
+)
+
+var (
+	relativeLink = regexp.MustCompile(`\[([^\]]*)\]\(([^):#]+)(#[^)]*)?\)`)
+	markerLine   = regexp.MustCompile(`(?m)^<!-- .* -->\n`)
+)
+
+func (b *bundle) addMonitor(r *repo.Repo, dest destination) error {
+	names := []string{runbookPage}
+	collect := func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			names = append(names, name)
+		}
+		return err
+	}
+	if err := fs.WalkDir(os.DirFS(r.Root), monitorDir, collect); err != nil {
+		return err
+	}
+
+	newDir := path.Join(dest.relative, "monitor")
+	relocate := strings.NewReplacer(
+		`"`+repo.ModulePath+"/"+monitorDir, `"`+dest.importPath()+"/monitor", // imports
+		repo.ModulePath+"/"+monitorDir, repo.ModulePath+"/"+newDir, // runbook URLs
+		"go run ./"+monitorDir, "go run ./"+newDir,
+	)
+	for _, name := range names {
+		newName, copied := nameInMonitor(name)
+		if !copied {
+			continue
+		}
+		text, err := source.ReadText(r.Path(name))
+		if err != nil {
+			return err
+		}
+		text = relocate.Replace(text)
+		from := origin(r, path.Dir(name), []string{path.Base(name)})
+		switch path.Ext(name) {
+		case ".go":
+			text = "// " + from + "\n\n" + text
+		case ".md":
+			text = markerLine.ReplaceAllString(text, "")
+			text = relink(text, path.Dir(name)) + "\n" + from + "\n"
+		}
+		b.files["monitor/"+newName] = text
+	}
+	return nil
+}
+
+// nameInMonitor returns a repository file's name in the copied monitor, and whether it is copied.
+func nameInMonitor(name string) (string, bool) {
+	if name == runbookPage {
+		return path.Base(name), true
+	}
+	inner, ok := strings.CutPrefix(name, monitorDir+"/")
+	isTest := strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/testdata/")
+	return inner, ok && !isTest
+}
+
+// relink points the links of a page from dir at the copies. A link to a file that is not copied
+// becomes plain text.
+func relink(page, dir string) string {
+	return relativeLink.ReplaceAllStringFunc(page, func(link string) string {
+		match := relativeLink.FindStringSubmatch(link)
+		text, target, anchor := match[1], match[2], match[3]
+		if name, copied := nameInMonitor(path.Join(dir, target)); copied {
+			return "[" + text + "](" + name + anchor + ")"
+		}
+		return text
+	})
+}

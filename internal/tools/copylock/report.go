@@ -1,0 +1,115 @@
+package copylock
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/source"
+)
+
+func fileList(names []string) string { return term.Wrap(strings.Join(names, ", "), "  ") }
+
+func (p *plan) needsForceError() error {
+	message := "Nothing was changed. These files already exist in " + p.dest.path(".") + ":\n" +
+		fileList(p.existing)
+	if len(p.toBackUp) == 0 {
+		return errors.New(message + "All are unmodified copies. Add FORCE=1 to replace them.")
+	}
+	return errors.New(message + "You wrote or edited:\n" + fileList(p.toBackUp) +
+		"Add FORCE=1 to replace them. Yours will be saved in " + p.backupDir + ".")
+}
+
+func printChanges(out io.Writer, p *plan) {
+	b := p.bundle
+	fmt.Fprintf(out, "Copied %s to %s as package %s:\n%s",
+		b.sourceDir, p.dest.path("."), b.packageName, fileList(b.files.Names()))
+	fmt.Fprintf(out, "Commit %s too: it lets an update detect your edits.\n", manifestFile)
+	if len(p.obsolete) > 0 {
+		fmt.Fprintf(out, "\nRemoved these files of the previous copy:\n%s", fileList(p.obsolete))
+	}
+	if len(p.toBackUp) > 0 {
+		fmt.Fprintf(out, "\nYou wrote or edited these files:\n%s", fileList(p.toBackUp))
+		fmt.Fprintf(out, "Your versions are saved in %s.\n", p.dest.path(p.backupDir))
+		fmt.Fprintln(out, "They are no longer part of the package: merge back what you need.")
+	}
+	if _, err := os.Stat(p.dest.path("monitor/alerts.yml")); err == nil && !b.withMonitor {
+		fmt.Fprintln(out, "\nThe monitor was left as it is. Add WITH=monitor to update it too.")
+	}
+	if found := conflicts(p.dest, b); len(found) > 0 {
+		fmt.Fprintln(out, "\nThe package will not compile until you resolve these conflicts:")
+		for _, conflict := range found {
+			fmt.Fprint(out, term.Wrap(conflict, "  "))
+		}
+	}
+}
+
+// conflicts describes the user's own files that cannot be compiled together with the bundle.
+func conflicts(dest destination, b *bundle) []string {
+	files := dest.goFiles()
+	declaredIn := map[string]string{}
+	for name := range b.files {
+		for _, id := range declaredNames(files[name]) {
+			declaredIn[id] = name
+		}
+		delete(files, name)
+	}
+
+	var found []string
+	for _, name := range files.Names() {
+		pkg := source.PackageName(files[name])
+		if strings.TrimSuffix(pkg, "_test") != b.packageName {
+			found = append(found, name+" is in package "+pkg+", not "+b.packageName)
+		}
+		for _, id := range declaredNames(files[name]) {
+			if other, ok := declaredIn[id]; ok {
+				found = append(found, name+" and "+other+" both declare "+id)
+			}
+		}
+	}
+	return found
+}
+
+// declaredNames returns the package-qualified names that no other file may declare again.
+func declaredNames(text string) []string {
+	decls, _ := source.Files{"": text}.Decls() // syntax errors are left to the compiler
+	var names []string
+	for _, d := range decls {
+		if d.Name != "_" && d.Name != "init" {
+			names = append(names, source.PackageName(text)+"."+d.Name)
+		}
+	}
+	return names
+}
+
+func printNextSteps(out io.Writer, dest destination, b *bundle) {
+	needed := []dependency{goRedis, miniredis, testify}
+	if b.withMonitor {
+		needed = append(needed, prometheus)
+	}
+	notes, commands := checkDependencies(dest, needed)
+	fmt.Fprintln(out)
+	for _, note := range notes {
+		fmt.Fprint(out, term.Wrap(note, ""))
+	}
+	fmt.Fprint(out, "\nIn your module, run the lock's tests. They need no Redis:\n\n")
+	for _, command := range commands {
+		fmt.Fprintf(out, "  %s\n", command)
+	}
+	fmt.Fprintf(out, `  go test ./%[1]s
+
+Then run the smoke test against your own Redis:
+
+  REDIS_ADDR=%[2]s \
+    go test -v -run 'TestLock$' ./%[1]s
+
+%[3]s shows how to connect with a password or TLS, and which client
+options suit a lock. Read %[4]s/README.md before you deploy.
+`, dest.relative, b.exampleAddr(), smokeFile, b.sourceDir)
+	if b.withMonitor {
+		fmt.Fprintln(out, "For the monitor, see monitor/README.md and monitor/production.md.")
+	}
+}

@@ -1,0 +1,137 @@
+package copylock
+
+import (
+	"archive/zip"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/tools/repo/repotest"
+	"example.com/redislock/internal/tools/source"
+)
+
+func TestNothingIsWrittenWithoutForce(t *testing.T) {
+	for _, name := range []string{"options.go", "monitor/alerts.yml", manifestFile} {
+		f := newFixture(t)
+		f.write(name, "mine")
+		_, err := f.lift(Options{With: "monitor"})
+		assert.ErrorContains(t, err, "You wrote or edited:\n  "+name+"\nAdd FORCE=1")
+		assert.Equal(t, "mine", f.read(name))
+		assert.NoFileExists(t, f.path("lock.go"))
+	}
+}
+
+func TestUnmodifiedFilesNeedNoBackup(t *testing.T) {
+	f := newFixture(t)
+	f.mustLift(Options{})
+	for _, name := range []string{"options.go", manifestFile} { // as git checks out on Windows
+		f.write(name, strings.ReplaceAll(f.read(name), "\n", "\r\n"))
+	}
+	require.NoError(t, os.Rename(f.repo.Path("03-three/options.go"), f.repo.Path("03-three/opt.go")))
+
+	out := f.mustLift(Options{Force: true})
+	assert.Contains(t, out, "Removed these files of the previous copy:\n  options.go\n")
+	assert.NoFileExists(t, f.path("options.go"))
+	assert.FileExists(t, f.path("opt.go"))
+	assert.NoDirExists(t, f.path(backupRoot))
+}
+
+func TestEveryOwnOrEditedFileIsBackedUp(t *testing.T) {
+	f := newFixture(t)
+	const own = "package three // mine\r\n"
+	f.write("options.go", own)
+	f.write("waiting.go", own) // older copies had a file of this name
+	out := f.mustLift(Options{Force: true})
+	assert.Contains(t, out, "  options.go\nYour versions are saved in "+f.path("_lift-backup/1"))
+
+	edited := f.read("options.go") + "// edited\n"
+	f.write("options.go", edited)
+	require.NoError(t, os.Remove(f.repo.Path("03-three/options.go")))
+	f.mustLift(Options{Force: true})
+
+	assert.Equal(t, own, f.read("_lift-backup/1/options.go"))
+	assert.Equal(t, edited, f.read("_lift-backup/2/options.go"))
+	assert.Equal(t, own, f.read("waiting.go"))
+}
+
+func TestFailedBackupChangesNothing(t *testing.T) {
+	f := newFixture(t)
+	f.write("options.go", "mine")
+	f.write(backupRoot, "a file in the way")
+	_, err := f.lift(Options{Force: true})
+	assert.ErrorContains(t, err, "the backup failed")
+	assert.Equal(t, "mine", f.read("options.go"))
+	assert.NoFileExists(t, f.path("lock.go"))
+}
+
+func TestFilesOutsideTheDestinationAreUntouched(t *testing.T) {
+	f := newFixture(t)
+	f.write("../outside.go", "mine")
+	f.write(manifestFile, checksum("mine")+"  ../outside.go\n")
+	if err := os.Symlink("../outside.go", f.path("lock.go")); err != nil {
+		t.Skip("cannot create symbolic links:", err)
+	}
+	f.mustLift(Options{Force: true})
+	assert.Equal(t, "mine", f.read("../outside.go"))
+}
+
+func TestUpdateWithoutMonitorKeepsIt(t *testing.T) {
+	f := newFixture(t)
+	f.mustLift(Options{With: "monitor"})
+	before := f.read(manifestFile)
+	assert.Contains(t, f.mustLift(Options{Force: true}), "The monitor was left as it is")
+	assert.FileExists(t, f.path("monitor/audit/main.go"))
+	assert.Equal(t, before, f.read(manifestFile))
+}
+
+func TestConflictsWithOwnFilesAreReported(t *testing.T) {
+	f := newFixture(t)
+	f.write("a.go", "package lock\n\ntype Option string\n")
+	f.write("b.go", "package other\n")
+	f.write("tool.go", "//go:build ignore\n\npackage main\n")
+	out := f.mustLift(Options{})
+	assert.Contains(t, out, "a.go and options.go both declare lock.Option")
+	assert.Contains(t, out, "b.go is in package other, not lock")
+	assert.NotContains(t, out, "tool.go")
+}
+
+// newLegacyFixture pairs the real repository with a copy that an older commit made. The archives
+// contain the output of "make lift CH=03 DEST=../shop/internal/lock PKG=lock" at that commit.
+func newLegacyFixture(t *testing.T, commit string) *fixture {
+	f := newFixture(t)
+	f.repo = repotest.Real(t)
+	archive, err := zip.OpenReader("testdata/" + commit + ".zip")
+	require.NoError(t, err)
+	defer archive.Close()
+	require.NoError(t, os.CopyFS(f.dest, archive))
+	return f
+}
+
+func TestUpdatedLegacyCopyEqualsAFreshOne(t *testing.T) {
+	fresh := newFixture(t)
+	fresh.repo = repotest.Real(t)
+	fresh.mustLift(Options{Package: "lock"})
+	want, err := source.ReadTree(fresh.dest, ".go")
+	require.NoError(t, err)
+
+	for _, commit := range []string{"9324c4e", "e31c5a0"} {
+		f := newLegacyFixture(t, commit)
+		f.mustLift(Options{Force: true})
+		got, err := source.ReadTree(f.dest, ".go")
+		require.NoError(t, err)
+		assert.Equal(t, want, got, commit)
+		assert.NoDirExists(t, f.path(backupRoot), commit)
+	}
+}
+
+func TestEditedLegacyFileIsBackedUp(t *testing.T) {
+	f := newLegacyFixture(t, "e31c5a0")
+	edited := "// Our copyright header.\n\n" + f.read("waiting.go")
+	f.write("waiting.go", edited)
+	assert.Contains(t, f.mustLift(Options{Force: true}), "edited these files:\n  waiting.go\n")
+	assert.Equal(t, edited, f.read("_lift-backup/1/waiting.go"))
+	assert.NoFileExists(t, f.path("waiting.go"))
+}

@@ -1,0 +1,77 @@
+package docgen
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"strings"
+
+	"example.com/redislock/internal/tools/source"
+)
+
+// code shows declarations from a Go file or a package directory.
+func (g *generator) code(_ page, args []string) (string, error) {
+	location, names, ok := strings.Cut(args[0], "#")
+	if !ok {
+		return "", fmt.Errorf("%q names no declaration; usage: %s", args[0], codeUsage)
+	}
+	mode := strings.Join(args[1:], " ")
+	var excerpts []string
+	for name := range strings.SplitSeq(names, ",") {
+		files, err := filesToSearch(g.repo.Path(location), name)
+		if err != nil {
+			return "", err
+		}
+		text, err := excerpt(files, name, mode)
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", location, err)
+		}
+		excerpts = append(excerpts, text)
+	}
+	language := "go"
+	if mode == "lua" || mode == "sql" {
+		language = mode
+	}
+	return fence(language, strings.Join(excerpts, "\n\n")), nil
+}
+
+// filesToSearch reads a file or a package. It includes the package's tests only if the package
+// itself does not declare name, because an external test package may reuse its names.
+func filesToSearch(location, name string) (source.Files, error) {
+	if filepath.Ext(location) == ".go" {
+		text, err := source.ReadText(location)
+		return source.Files{filepath.Base(location): text}, err
+	}
+	files, err := source.ReadPackage(location)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := files.Find(name); !errors.Is(err, source.ErrNotFound) {
+		return files, err
+	}
+	tests, err := source.ReadTests(location)
+	maps.Copy(files, tests)
+	return files, err
+}
+
+func excerpt(files source.Files, name, mode string) (string, error) {
+	decl, err := files.Find(name)
+	if err != nil {
+		return "", err
+	}
+	if statement, ok := strings.CutPrefix(mode, "from "); ok {
+		return decl.From(statement)
+	}
+	switch mode {
+	case "":
+		return decl.WithDoc(), nil
+	case "body":
+		return decl.Body()
+	case "lua", "sql":
+		text, err := files.StringValue(name)
+		return source.Dedent(text), err
+	default:
+		return "", fmt.Errorf("unknown option %q; usage: %s", mode, codeUsage)
+	}
+}

@@ -1,0 +1,103 @@
+package exercise
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/repo"
+)
+
+// Try tests the reader's solution and prints the judge's report. It returns an error unless the
+// solution meets every requirement.
+func (e *Exercise) Try(out io.Writer, pen term.Pen) error {
+	if _, err := e.readSolution(); err != nil {
+		return err
+	}
+	if err := e.restoreTest(); err != nil {
+		return err
+	}
+	tmp, err := os.MkdirTemp("", "redislock-exercise-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(tmp)
+
+	fmt.Fprintf(out, "Testing %s\n\n", e.workDir)
+	binary, err := buildTest(e.repo, e.workDir, tmp)
+	if err != nil {
+		return err
+	}
+	// The judge uses virtual time, so only a busy loop or a mutex deadlock reaches this timeout.
+	output, status, err := e.repo.Exec(repo.CleanEnv(), binary,
+		"-test.v", "-test.timeout=30s", "-test.run=^TestRequirements$")
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(out, e.condense(output))
+	if status != 0 || !strings.Contains(output, "--- PASS: TestRequirements") {
+		return errors.New(pen.Red("Not solved yet.") + "\n" + e.hintAdvice())
+	}
+	fmt.Fprintln(out, pen.Green("Your solution meets every requirement."))
+	fmt.Fprintf(out, "  make solution CH=%s  compare it with the reference solution\n", e.number)
+	return nil
+}
+
+// restoreTest recreates the test file if the reader has deleted it.
+func (e *Exercise) restoreTest() error {
+	name := e.repo.Path(e.workDir + "/" + testFile)
+	if _, err := os.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	skeleton, err := e.skeleton()
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(name, []byte(skeleton[testFile]), 0o644)
+}
+
+// buildTest compiles the tests of the package in dir into outDir and returns the binary's path.
+func buildTest(r *repo.Repo, dir, outDir string) (string, error) {
+	binary := filepath.Join(outDir, "test.exe") // Windows needs the extension.
+	output, status, err := r.Exec(repo.CleanEnv(),
+		"go", "test", "-c", "-vet=off", "-o", binary, "./"+dir)
+	if err != nil {
+		return "", err
+	}
+	if status != 0 {
+		return "", fmt.Errorf("%s does not compile:\n%s", dir, strings.TrimSpace(output))
+	}
+	return binary, nil
+}
+
+var (
+	testRunnerLine = regexp.MustCompile(`(?m)^(=== RUN .*|--- (PASS|FAIL): .*|PASS|FAIL)\n`)
+	stackHeader    = regexp.MustCompile(`(?m)^goroutine \d+ .*:$`)
+)
+
+// condense drops the test runner's own lines, and reduces stack traces to the reader's frames.
+func (e *Exercise) condense(output string) string {
+	output = testRunnerLine.ReplaceAllString(output, "")
+	header := stackHeader.FindStringIndex(output)
+	if header == nil {
+		return output
+	}
+	report, stacks := output[:header[0]], output[header[0]:]
+	if strings.Contains(report, "panic: test timed out") {
+		report += "Look for a loop that never waits, or for a mutex that is held while waiting.\n"
+	}
+	readerFrame := regexp.MustCompile(regexp.QuoteMeta(e.workDir) + `/\S+\.go:\d+`)
+	for _, frame := range slices.Compact(readerFrame.FindAllString(stacks, -1)) {
+		if !strings.Contains(frame, testFile) {
+			report += "  at " + frame + "\n"
+		}
+	}
+	return report
+}

@@ -1,0 +1,92 @@
+package exercise
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+
+	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/source"
+)
+
+// Start creates the skeleton. It never overwrites a file: if the directory is in use, it fails, or
+// with force moves the directory to a backup first.
+func (e *Exercise) Start(out io.Writer, force bool) error {
+	skeleton, err := e.skeleton()
+	if err != nil {
+		return err
+	}
+	existing, err := os.ReadDir(e.repo.Path(e.workDir))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if len(existing) > 0 {
+		if !force {
+			return fmt.Errorf("%s already exists. To test it:\n  make try CH=%s\n%s",
+				e.workDir, e.number, e.restartAdvice())
+		}
+		backup, err := e.moveToBackup()
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "Moved your previous work to %s.\n", backup)
+	}
+	if err := skeleton.Write(e.repo.Path(e.workDir)); err != nil {
+		return err
+	}
+
+	fmt.Fprintf(out, "Created %s/%s.\n\n", e.workDir, solutionFile)
+	fmt.Fprintln(out, term.Wrap(strings.ReplaceAll(e.task, "`", ""), ""))
+	fmt.Fprintf(out, "The requirements are in the file's comments.\n%s\n\n", e.hintAdvice())
+	fmt.Fprintf(out, "  make try CH=%s       test your solution\n", e.number)
+	fmt.Fprintf(out, "  make solution CH=%s  compare it with the reference solution\n", e.number)
+	return nil
+}
+
+// moveToBackup renames the reader's directory to the first unused backup name, which it returns.
+func (e *Exercise) moveToBackup() (string, error) {
+	for n := 1; ; n++ {
+		backup := fmt.Sprintf("%s.backup-%d", e.workDir, n)
+		_, err := os.Lstat(e.repo.Path(backup))
+		if errors.Is(err, fs.ErrNotExist) {
+			return backup, os.Rename(e.repo.Path(e.workDir), e.repo.Path(backup))
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+}
+
+// legacyHeader marks an exercise from an earlier release, which was a copy of the whole package.
+const legacyHeader = "// An exercise, "
+
+// readSolution returns the reader's code, without tests.
+func (e *Exercise) readSolution() (source.Files, error) {
+	code, err := source.ReadPackage(e.repo.Path(e.workDir))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if len(code) == 0 {
+		return nil, fmt.Errorf("no solution in %s yet. To begin:\n  make exercise CH=%s",
+			e.workDir, e.number)
+	}
+	for _, text := range code {
+		if strings.HasPrefix(text, legacyHeader) {
+			return nil, fmt.Errorf("%s is from an earlier version of this exercise.\n"+
+				"To finish it, check out the revision that created it.\n%s",
+				e.workDir, e.restartAdvice())
+		}
+	}
+	return code, nil
+}
+
+func (e *Exercise) restartAdvice() string {
+	return "To move it to a backup and start again:\n  make exercise CH=" + e.number + " FORCE=1"
+}
+
+func (e *Exercise) hintAdvice() string {
+	return `Hints are under "Write it yourself" in ` + e.page + "."
+}

@@ -1,0 +1,101 @@
+package experiment
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/textdiff"
+)
+
+// showDiff prints what a chapter changes in the lock that it builds on, starting with the files
+// that contain its fix. Other new files are only listed, because they read better in an editor.
+func showDiff(r *repo.Repo, ch repo.Chapter, p *printer) error {
+	if ch.Number == r.Chapters[0].Number {
+		return fmt.Errorf("chapter %s has no previous lock. Try: make diff CH=02", ch.Number)
+	}
+	base, err := r.Chapter(ch.Base())
+	if err != nil {
+		return err
+	}
+	old, err := rearrange(base.Code, ch.Code)
+	if err != nil {
+		return err
+	}
+	fix := ch.FixFiles()
+	pairs := pairFiles(base.Dir, ch.Dir, old, ch.Code)
+	slices.SortStableFunc(pairs, func(a, b filePair) int {
+		return readingOrder(a.name, fix) - readingOrder(b.name, fix)
+	})
+
+	var added, removed, unchanged []string
+	for _, pair := range pairs {
+		if base.Code[pair.name] == "" && pair.before.Text != "" {
+			pair.before.Name = base.Dir + " (from other files)"
+		}
+		switch {
+		case pair.before.Text == "" && !slices.Contains(fix, pair.name):
+			added = append(added, pair.name)
+		case pair.after.Text == "":
+			removed = append(removed, pair.name)
+		case pair.before.Text == pair.after.Text:
+			unchanged = append(unchanged, pair.name)
+		default:
+			p.printDiff(textdiff.Unified(pair.before, pair.after))
+		}
+	}
+	p.printFileList("New, not shown", added)
+	p.printFileList("Removed", removed)
+	p.printFileList("Unchanged", unchanged)
+	return nil
+}
+
+// readingOrder ranks the files with the fix first and the package documentation last.
+func readingOrder(name string, fix []string) int {
+	if i := slices.Index(fix, name); i >= 0 {
+		return i
+	}
+	if name == "doc.go" {
+		return len(fix) + 1
+	}
+	return len(fix)
+}
+
+func (p *printer) printFileList(title string, names []string) {
+	if len(names) > 0 {
+		p.printf("\n%s\n%s", p.Bold(title), term.Wrap(strings.Join(names, ", "), "  "))
+	}
+}
+
+// filePair is a file in two versions of a package. A missing file has no text.
+type filePair struct {
+	name          string
+	before, after textdiff.Side
+}
+
+// pairFiles matches the files of two packages by name, and hides the change of package name.
+func pairFiles(beforeDir, afterDir string, before, after source.Files) []filePair {
+	names := append(before.Names(), after.Names()...)
+	slices.Sort(names)
+	var pairs []filePair
+	for _, name := range slices.Compact(names) {
+		pair := filePair{
+			name:   name,
+			before: textdiff.Side{Name: beforeDir + "/" + name, Text: before[name]},
+			after:  textdiff.Side{Name: afterDir + "/" + name, Text: after[name]},
+		}
+		switch {
+		case before[name] == "":
+			pair.before.Name = "(new file)"
+		case after[name] == "":
+			pair.after.Name = "(removed)"
+		default:
+			pair.before.Text = source.RenamePackage(before[name], source.PackageName(after[name]))
+		}
+		pairs = append(pairs, pair)
+	}
+	return pairs
+}

@@ -1,0 +1,98 @@
+package experiment
+
+import (
+	"fmt"
+	"go/format"
+	"maps"
+	"regexp"
+	"strings"
+
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/textdiff"
+)
+
+// Mutation is a deliberate bug that a chapter's own tests must catch. A chapter lists its mutations
+// in testdata/mutations.txt, one paragraph each:
+//
+//	in Lock.Unlock
+//	- context.WithoutCancel(ctx)
+//	+ ctx
+//	fails TestUnlockAfterCancel
+//	effect Unlock sends nothing, and the key stays until it expires.
+type Mutation struct {
+	Decl     string   // the declaration to change
+	Old, New []string // whole or partial lines, without indentation; no New deletes Old
+	Fails    []string // tests or subtests that must fail, the most instructive first
+	Effect   string
+}
+
+// Mutant is a package with a mutation applied.
+type Mutant struct {
+	Code source.Files
+	File string // the file that changed
+	Diff string // the changed lines, with a little context
+}
+
+// Mutations reads a chapter's list of mutations.
+func Mutations(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
+	required := []string{"in", "-", "fails", "effect"}
+	entries, err := readEntries(r, ch.Dir+"/testdata/mutations.txt", required, []string{"+"})
+	if err != nil {
+		return nil, err
+	}
+	var mutations []Mutation
+	for _, e := range entries {
+		mutations = append(mutations, Mutation{
+			Decl:   e.text("in"),
+			Old:    e["-"],
+			New:    e["+"],
+			Fails:  strings.Fields(e.text("fails")),
+			Effect: e.text("effect"),
+		})
+	}
+	return mutations, nil
+}
+
+// Apply returns a mutated copy of code. The old text must occur exactly once in the declaration.
+func (m Mutation) Apply(code source.Files) (Mutant, error) {
+	decl, err := code.Find(m.Decl)
+	if err != nil {
+		return Mutant{}, err
+	}
+	text := decl.String()
+	matches := m.oldPattern().FindAllStringIndex(text, -1)
+	if len(matches) != 1 {
+		return Mutant{}, fmt.Errorf("%s contains %q %d times, want exactly once",
+			m.Decl, strings.Join(m.Old, "\n"), len(matches))
+	}
+	before, after := text[:matches[0][0]], text[matches[0][1]:]
+	replacement := strings.Join(m.New, "\n"+lastLineIndent(before))
+	formatted, err := format.Source([]byte(decl.Replace(before + replacement + after)))
+	if err != nil {
+		return Mutant{}, fmt.Errorf("mutated %s is not valid Go: %w", m.Decl, err)
+	}
+
+	mutated := maps.Clone(code)
+	mutated[decl.File] = string(formatted)
+	return Mutant{
+		Code: mutated,
+		File: decl.File,
+		Diff: textdiff.Compact(decl.FileText, mutated[decl.File]),
+	}, nil
+}
+
+// oldPattern matches the old text at any indentation.
+func (m Mutation) oldPattern() *regexp.Regexp {
+	const lineBreak = `\n[\t ]*`
+	pattern := strings.ReplaceAll(regexp.QuoteMeta(strings.Join(m.Old, "\n")), "\n", lineBreak)
+	if len(m.New) == 0 { // deleting whole lines must not leave a blank one
+		pattern = lineBreak + pattern + "$|" + pattern
+	}
+	return regexp.MustCompile("(?m)" + pattern)
+}
+
+func lastLineIndent(text string) string {
+	line := text[strings.LastIndex(text, "\n")+1:]
+	return strings.TrimSuffix(line, strings.TrimLeft(line, "\t "))
+}

@@ -1,0 +1,121 @@
+package experiment
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/tools/repo/repotest"
+	"example.com/redislock/internal/tools/source"
+)
+
+const mutationsFile = "01-one/testdata/mutations.txt"
+
+var sampleLock = source.Files{"lock.go": `package one
+
+const script = ` + "`if a then\n  one()\n  two()\nend`" + `
+
+func (l *Lock) release() int {
+	if a || b {
+		return 1
+	}
+	return 2
+}
+`}
+
+func TestApply(t *testing.T) {
+	for _, tc := range []struct{ name, decl, old, new, want string }{
+		{"delete a line", "script", "one()", "", "then\n  two()\n"},
+		{"swap lines", "script", "one()\ntwo()", "two()\none()", "then\n  two()\n  one()\nend"},
+		{"delete part of a line", "release", "|| b", "", "\tif a {\n"},
+		{"add a block", "Lock.release", "return 2", "for {\nf()\n}", "\tfor {\n\t\tf()\n\t}\n}"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			m := Mutation{Decl: tc.decl, Old: source.Lines(tc.old), New: source.Lines(tc.new)}
+			mutant, err := m.Apply(sampleLock)
+			require.NoError(t, err)
+			assert.Contains(t, mutant.Code[mutant.File], tc.want)
+			assert.NotContains(t, sampleLock[mutant.File], tc.want, "the original is unchanged")
+		})
+	}
+}
+
+func TestApplyErrors(t *testing.T) {
+	for _, tc := range []struct{ decl, old, want string }{
+		{"missing", "x", "no declaration named missing"},
+		{"script", "return 1", `script contains "return 1" 0 times`},
+		{"release", "return", `release contains "return" 2 times`},
+		{"release", "||", "not valid Go"},
+	} {
+		_, err := Mutation{Decl: tc.decl, Old: []string{tc.old}}.Apply(sampleLock)
+		assert.ErrorContains(t, err, tc.want)
+	}
+}
+
+func TestReadMutations(t *testing.T) {
+	const valid = "# comment\nin New\n- 1\n+ 2\nfails TestA TestB/c\neffect It\n  fails.\n \n"
+	r := repotest.New(t, source.Files{mutationsFile: valid})
+	got, err := Mutations(r, r.Chapters[0])
+	require.NoError(t, err)
+	assert.Equal(t, []Mutation{{
+		Decl: "New", Old: []string{"1"}, New: []string{"2"},
+		Fails: []string{"TestA", "TestB/c"}, Effect: "It fails.",
+	}}, got)
+
+	for text, want := range map[string]string{
+		"# comment\n":      mutationsFile + " is empty",
+		valid + "in New\n": `entry 2 needs "-"`,
+		"into New\n":       `line 1: unknown key "into"`,
+		"  in New\n":       "line 1: an entry cannot start with an indented line",
+	} {
+		r := repotest.New(t, source.Files{mutationsFile: text})
+		_, err := Mutations(r, r.Chapters[0])
+		assert.ErrorContains(t, err, want)
+	}
+}
+
+// This notices an outdated list without compiling anything. "make mutate" runs the tests.
+func TestEveryListedMutationApplies(t *testing.T) {
+	r := repotest.Real(t)
+	for _, ch := range r.Chapters {
+		mutations, err := Mutations(r, ch)
+		require.NoError(t, err)
+		assert.GreaterOrEqual(t, len(mutations), 3, ch.Dir)
+		for i, m := range mutations {
+			_, err := m.Apply(ch.Code)
+			assert.NoError(t, err, "%s, mutation %d", ch.Dir, i+1)
+		}
+	}
+}
+
+func TestRunMutations(t *testing.T) {
+	mutateTwo := func(body, test string) string {
+		return "in Two\n- return 2\n+ " + body + "\nfails " + test + "\neffect Two is wrong.\n\n"
+	}
+	r := compilableRepo(t, source.Files{
+		mutationsFile: mutateTwo("return 3", "TestTwo") +
+			mutateTwo("return 1 + 1", "TestTwo") +
+			mutateTwo("return 3", "TestMissing") +
+			mutateTwo("return three", "TestTwo") +
+			mutateTwo("panic(2)", "TestTwo"),
+	})
+	var out strings.Builder
+	p := &printer{Writer: &out}
+
+	err := runMutations(r, nil, p)
+	assert.Equal(t, "chapter 01, mutation 1 (Two) is caught by\n  TestTwo\n", out.String())
+	assert.ErrorContains(t, err, "mutation 2 (Two): not caught")
+	assert.ErrorContains(t, err, "mutation 3 (Two): not caught")
+	assert.ErrorContains(t, err, "mutation 4 (Two): the mutated lock does not compile")
+	assert.ErrorContains(t, err, "mutation 5 (Two): the tests panic")
+
+	require.NoError(t, runMutations(r, []string{"1", "1"}, p))
+	assert.Regexp(t, `(?s)\+func Two\(\) int { return 3 }.*FAIL: TestTwo.*Two is wrong`, out.String())
+	assert.ErrorContains(t, runMutations(r, []string{"1", "6"}, p), "has mutations 1 to 5")
+
+	code := r.Chapters[0].Code
+	code["lock.go"] = strings.Replace(code["lock.go"], "return 2", "return 22", 1)
+	assert.ErrorContains(t, runMutations(r, nil, p), "fails even without a mutation")
+}

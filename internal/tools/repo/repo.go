@@ -1,0 +1,117 @@
+// Package repo locates this repository and lists its chapters and their scenario tests.
+//
+// It reads the chapters' source instead of importing it, so the tools keep working while a reader
+// has a chapter in a state that does not compile.
+package repo
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"example.com/redislock/internal/tools/source"
+)
+
+// ModulePath is the import path of the repository's root.
+const ModulePath = "example.com/redislock"
+
+// Repo is a checkout of the repository.
+type Repo struct {
+	Root     string
+	Chapters []Chapter
+}
+
+// Chapter is a numbered directory that contains a lock.go.
+type Chapter struct {
+	Number    string       // "03"
+	Dir       string       // "03-safe-release"
+	Previous  string       // the previous lock's number; "00", a local mutex, for the first
+	Code      source.Files // the package without its tests
+	Scenarios []Scenario
+}
+
+// Load reads the repository at root.
+func Load(root string) (*Repo, error) {
+	lockFiles, err := fs.Glob(os.DirFS(root), "[0-9][0-9]-*/lock.go")
+	if err != nil {
+		return nil, err
+	}
+	if len(lockFiles) == 0 {
+		return nil, fmt.Errorf("%s has no chapters, such as 01-naive-setnx/lock.go", root)
+	}
+	r := &Repo{Root: root}
+	previous := "00"
+	for _, lockFile := range lockFiles {
+		dir := path.Dir(lockFile)
+		ch := Chapter{Number: dir[:2], Dir: dir, Previous: previous}
+		if ch.Code, err = source.ReadPackage(r.Path(dir)); err != nil {
+			return nil, err
+		}
+		if ch.Scenarios, err = r.readScenarios(dir); err != nil {
+			return nil, err
+		}
+		r.Chapters = append(r.Chapters, ch)
+		previous = ch.Number
+	}
+	return r, nil
+}
+
+// Path converts a path relative to the repository's root to a file system path.
+func (r *Repo) Path(name string) string { return filepath.Join(r.Root, name) }
+
+// Chapter returns the chapter with a number such as "03" or "3".
+func (r *Repo) Chapter(number string) (Chapter, error) {
+	var known []string
+	for _, ch := range r.Chapters {
+		if ch.Number == number || ch.Number == "0"+number {
+			return ch, nil
+		}
+		known = append(known, ch.Number)
+	}
+	return Chapter{}, fmt.Errorf("no chapter %q; choose from %s", number, strings.Join(known, ", "))
+}
+
+// ChapterOf returns the chapter that contains a file.
+func (r *Repo) ChapterOf(file string) (Chapter, error) {
+	for _, ch := range r.Chapters {
+		if strings.HasPrefix(file, ch.Dir+"/") {
+			return ch, nil
+		}
+	}
+	return Chapter{}, errors.New(file + " is not in a chapter")
+}
+
+var (
+	buildsOn     = regexp.MustCompile(`builds on chapter (\d+)`)
+	startReading = regexp.MustCompile(`Start reading at (.*?)\.(?: |$)`)
+	goFileName   = regexp.MustCompile(`\w+\.go`)
+)
+
+// Base returns the number of the chapter whose code this one changes. That is the previous
+// chapter, unless the package comment says "builds on chapter NN".
+func (ch Chapter) Base() string {
+	if match := buildsOn.FindStringSubmatch(ch.doc()); match != nil {
+		return match[1]
+	}
+	return ch.Previous
+}
+
+// FixFiles returns the files that contain the chapter's fix. The package comment names them in a
+// sentence such as "Start reading at scripts.go and lock.go."
+func (ch Chapter) FixFiles() []string {
+	return goFileName.FindAllString(startReading.FindString(ch.doc()), -1)
+}
+
+// doc returns the package comment on one line.
+func (ch Chapter) doc() string {
+	var words []string
+	for _, name := range ch.Code.Names() {
+		words = append(words, strings.Fields(source.PackageDoc(ch.Code[name]))...)
+	}
+	return strings.Join(words, " ")
+}

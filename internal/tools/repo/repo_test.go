@@ -1,0 +1,67 @@
+package repo_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/repo/repotest"
+	"example.com/redislock/internal/tools/source"
+)
+
+func TestChapterLookup(t *testing.T) {
+	r := repotest.New(t, nil)
+	ch, err := r.Chapter("2")
+	require.NoError(t, err)
+	assert.Equal(t, "02-two", ch.Dir)
+	assert.Equal(t, "01", ch.Previous)
+	assert.Equal(t, "00", r.Chapters[0].Previous)
+
+	_, err = r.Chapter("7")
+	assert.EqualError(t, err, `no chapter "7"; choose from 01, 02`)
+}
+
+func TestFeaturedScenarioIsFirstAndLimitsAreLast(t *testing.T) {
+	r := repotest.New(t, source.Files{"01-one/a_test.go": `package one_test
+
+func TestNotAScenario(t *testing.T) {
+}
+
+func TestCrash(t *testing.T) {
+	story.Run(t, story.Scenario{})
+}
+`})
+	assert.Equal(t, []string{"TestMutex", "TestCrash", "TestLateDel"}, r.Chapters[0].ScenarioTests())
+}
+
+func TestPackageCommentNamesBaseAndFix(t *testing.T) {
+	ch := repo.Chapter{Previous: "05", Code: source.Files{"doc.go": `// Package six builds on
+// chapter 04. Start reading at quorum.go
+// and broadcast.go. See also config.go.
+package six
+`}}
+	assert.Equal(t, "04", ch.Base())
+	assert.Equal(t, []string{"quorum.go", "broadcast.go"}, ch.FixFiles())
+}
+
+func TestRunFlag(t *testing.T) {
+	assert.Equal(t, `-run=^TestA$|^TestB$/^1\.5s$`, repo.RunFlag("TestA", "TestB/1.5s"))
+}
+
+func TestCopy(t *testing.T) {
+	r := repotest.New(t, nil)
+	t.Chdir(t.TempDir())
+	copied, err := r.Copy()
+	require.NoError(t, err)
+	assert.Equal(t, r.Chapters, copied.Chapters)
+	assert.NoError(t, source.Files{"01-one/lock.go": "edited"}.Write(copied.Root))
+
+	_, err = r.Copy()
+	assert.ErrorContains(t, err, "already exists")
+
+	t.Chdir(r.Root)
+	_, err = r.Copy()
+	assert.ErrorContains(t, err, "already a writable copy", "must not copy into itself")
+}

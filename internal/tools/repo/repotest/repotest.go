@@ -1,0 +1,77 @@
+// Package repotest builds miniature repositories for the tests of the tools.
+package repotest
+
+import (
+	"os"
+	"testing"
+
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/source"
+)
+
+// twoChapters is only parsed, never compiled.
+var twoChapters = source.Files{
+	"go.mod":         "module example.com/redislock\n",
+	"01-one/lock.go": "package one\n\nfunc New() int { return 1 }\n",
+	"02-two/lock.go": "package two\n\nfunc New() int { return 2 }\n",
+	"01-one/race_test.go": `package one_test
+
+func TestLateDel(t *testing.T) {
+	story.Run(t, story.Scenario{Limit: true})
+}
+
+func TestMutex(t *testing.T) {
+	story.Run(t, story.Scenario{Featured: true})
+}
+`,
+}
+
+// New returns a repository with the chapters 01-one and 02-two, and with extra files.
+func New(t *testing.T, extra source.Files) *repo.Repo {
+	t.Helper()
+	root := Dir(t, twoChapters)
+	if err := extra.Write(root); err != nil {
+		t.Fatal(err)
+	}
+	return Load(t, root)
+}
+
+// Load returns the repository at root.
+func Load(t *testing.T, root string) *repo.Repo {
+	t.Helper()
+	r, err := repo.Load(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// Real returns the repository that the test is part of.
+func Real(t *testing.T) *repo.Repo {
+	t.Helper()
+	r, err := repo.Current()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// Dir returns a temporary directory that contains only files.
+func Dir(t *testing.T, files source.Files) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := files.Write(dir); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// ReadFile returns a file's exact contents.
+func ReadFile(t *testing.T, file string) string {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
