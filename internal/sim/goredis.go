@@ -3,7 +3,6 @@ package sim
 import (
 	"context"
 	"runtime"
-	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -29,17 +28,6 @@ func Delay(d time.Duration) HookFunc {
 		return next(ctx, cmd)
 	}
 }
-
-var silenceOnce sync.Once
-
-// SilenceRedisLog turns off the process-wide log of go-redis, which reports every failed dial.
-func SilenceRedisLog() {
-	silenceOnce.Do(func() { redis.SetLogger(discardLogger{}) })
-}
-
-type discardLogger struct{}
-
-func (discardLogger) Printf(context.Context, string, ...any) {}
 
 // flushTimerPool empties the process-wide sync.Pool of timers that go-redis uses while waiting for
 // a connection. Using a timer outside the bubble that created it is a fatal error. A sync.Pool

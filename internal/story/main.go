@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/term"
 )
 
@@ -16,6 +17,7 @@ import (
 // prints nothing more: a failing scenario has printed its own timeline.
 func Main(m *testing.M) {
 	flag.Parse()
+	sim.TuneProcess()
 	disableTestCache()
 	if code := m.Run(); code != 0 {
 		os.Exit(code)

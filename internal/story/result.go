@@ -16,7 +16,6 @@ import (
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
-	_ "example.com/redislock/internal/sim/tuning"
 	"example.com/redislock/internal/term"
 )
 

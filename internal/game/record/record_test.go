@@ -28,6 +28,11 @@ var (
 	scheduleFlag = flag.String("way", "", "level/schedule for TestWay to print, such as 2/AAtBA")
 )
 
+func TestMain(m *testing.M) {
+	sim.TuneProcess()
+	m.Run()
+}
+
 // TestLevels records every level and compares or updates the generated files.
 func TestLevels(t *testing.T) {
 	if *levelsFlag == "" {

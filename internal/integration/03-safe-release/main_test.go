@@ -6,10 +6,15 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"example.com/redislock/internal/sim"
 )
 
 const ttl = 30 * time.Second
 
 var ctx = context.Background()
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	sim.TuneProcess()
+	goleak.VerifyTestMain(m)
+}

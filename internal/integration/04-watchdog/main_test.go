@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"example.com/redislock/internal/sim"
 )
 
 const (
@@ -15,4 +17,7 @@ const (
 
 var ctx = context.Background()
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	sim.TuneProcess()
+	goleak.VerifyTestMain(m)
+}

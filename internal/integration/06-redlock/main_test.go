@@ -5,7 +5,10 @@ import (
 
 	"go.uber.org/goleak"
 
-	_ "example.com/redislock/internal/sim/tuning"
+	"example.com/redislock/internal/sim"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	sim.TuneProcess()
+	goleak.VerifyTestMain(m)
+}

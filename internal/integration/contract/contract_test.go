@@ -8,10 +8,13 @@ import (
 
 	"example.com/redislock/internal/contract"
 	"example.com/redislock/internal/locks"
-	_ "example.com/redislock/internal/sim/tuning" // speeds up the simulator
+	"example.com/redislock/internal/sim"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	sim.TuneProcess()
+	goleak.VerifyTestMain(m)
+}
 
 // The chapters run the suite's load cases at a reduced size. This test runs them in full.
 func TestContractUnderLoad(t *testing.T) {

@@ -1,0 +1,8 @@
+package sim
+
+import "testing"
+
+func TestMain(m *testing.M) {
+	TuneProcess()
+	m.Run()
+}

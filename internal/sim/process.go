@@ -1,0 +1,34 @@
+package sim
+
+import (
+	"context"
+	"runtime/debug"
+	"sync"
+
+	"github.com/redis/go-redis/v9"
+	lua "github.com/yuin/gopher-lua"
+)
+
+// TuneProcess makes simulations faster and quieter. Its settings are process-wide, so call it from
+// TestMain, and never from a library that other projects' tests import.
+func TuneProcess() {
+	// A simulation has a small live heap and produces much garbage.
+	debug.SetGCPercent(400)
+
+	// miniredis creates an interpreter for every EVAL. Lock scripts need only small stacks.
+	lua.RegistrySize = 1024
+	lua.CallStackSize = 64
+
+	SilenceRedisLog()
+}
+
+var silenceOnce sync.Once
+
+// SilenceRedisLog turns off the process-wide log of go-redis, which reports every failed dial.
+func SilenceRedisLog() {
+	silenceOnce.Do(func() { redis.SetLogger(discardLogger{}) })
+}
+
+type discardLogger struct{}
+
+func (discardLogger) Printf(context.Context, string, ...any) {}
