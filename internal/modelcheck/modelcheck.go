@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/sim"
@@ -24,24 +23,31 @@ var scheduleFlag = flag.String("schedule", "",
 // scheduleLimit bounds a search that is expected to be exhaustive.
 const scheduleLimit = 200_000
 
-// All explores every interleaving of the clients' commands, key expiries and the plan's faults, and
-// requires exactly the violations in want. Each letter of clients names one client. Unless
-// plan.MaxSchedules is set, the search must be exhaustive.
-//
-// With -schedule, All replays that schedule and prints its timeline instead.
-func All(t *testing.T, chapter, clients string, plan sim.Plan, want ...sim.Verdict) {
-	t.Helper()
-	lock, ok := locks.ByNumber(chapter)
-	require.True(t, ok, "there is no chapter %q", chapter)
-	s := search{lock: lock, clients: clients, limits: plan}
+// Search describes the interleavings to explore, and the violations that they must contain.
+type Search struct {
+	Lock    locks.Chapter
+	Clients int // named A, B and so on
+	Budget  sim.Budget
 
+	// MaxSchedules stops the search after the shortest schedules. If it is zero, the search must
+	// be exhaustive.
+	MaxSchedules int
+
+	WantViolations []sim.Verdict // exactly these; none if the lock must be safe
+}
+
+// Run explores every interleaving of the clients' commands, key expiries and the faults in the
+// budget. With -schedule, it replays that schedule and prints its timeline instead.
+func Run(t *testing.T, s Search) {
+	t.Helper()
 	if *scheduleFlag != "" {
 		h, f := sim.Replay(t, s.plan(), *scheduleFlag)
 		fmt.Print("\n", timeline.Render(h, f, term.Stdout))
 		return
 	}
+	mustBeExhaustive := s.MaxSchedules == 0
 	if sim.RaceDetector {
-		s.shrink(want)
+		s = s.shrunk()
 	}
 
 	report := sim.Once(t, func() sim.Report { return sim.Explore(t, s.plan()) })
@@ -49,8 +55,8 @@ func All(t *testing.T, chapter, clients string, plan sim.Plan, want ...sim.Verdi
 	for _, c := range report.Shortest {
 		got = append(got, c.Finding.Verdict)
 	}
-	assert.ElementsMatch(t, want, got, "violations of %s", lock.Dir)
-	if plan.MaxSchedules == 0 {
+	assert.ElementsMatch(t, s.WantViolations, got, "violations of %s", s.Lock.Dir)
+	if mustBeExhaustive {
 		assert.True(t, report.Exhaustive, "the search stopped after %d schedules", report.Schedules)
 	}
 	if testing.Verbose() || t.Failed() {
@@ -60,41 +66,46 @@ func All(t *testing.T, chapter, clients string, plan sim.Plan, want ...sim.Verdi
 	}
 }
 
-// search is one exploration of one lock.
-type search struct {
-	lock    locks.Chapter
-	clients string
-	limits  sim.Plan // only the fault and schedule limits are set
+// shrunk returns a search that is small enough for the race detector, which is about ten times
+// slower.
+func (s Search) shrunk() Search {
+	s.Clients = min(2, s.Clients)
+	if len(s.WantViolations) == 0 {
+		s.MaxSchedules /= 4
+	}
+	if s.Budget.Renewals > 0 {
+		s.Budget.Crashes = 0
+		s.Budget.Renewals = 1
+	}
+	return s
 }
 
-// shrink makes the search small enough for the race detector, which is about ten times slower.
-func (s *search) shrink(want []sim.Verdict) {
-	s.clients = s.clients[:min(2, len(s.clients))]
-	if len(want) == 0 {
-		s.limits.MaxSchedules /= 4
+func (s Search) clientNames() []string {
+	var names []string
+	for i := range rune(s.Clients) {
+		names = append(names, string('A'+i))
 	}
-	if s.limits.Renewals > 0 {
-		s.limits.Crashes = 0
-		s.limits.Renewals = 1
-	}
+	return names
 }
 
-func (s *search) plan() sim.Plan {
-	plan := s.limits
-	plan.MaxSchedules = cmp.Or(plan.MaxSchedules, scheduleLimit)
-	plan.TTL = story.TTL
+func (s Search) plan() sim.Plan {
+	plan := sim.Plan{
+		TTL:          story.TTL,
+		MaxSchedules: cmp.Or(s.MaxSchedules, scheduleLimit),
+		Budget:       s.Budget,
+	}
 	plan.Setup = func(w *sim.World) []sim.Process {
-		stage := story.NewStage(w, s.lock)
+		stage := story.NewStage(w, s.Lock)
 		var processes []sim.Process
-		for _, name := range s.clients {
-			a := stage.Actor(string(name))
+		for _, name := range s.clientNames() {
+			a := stage.Actor(name)
 			run := func() { acquireWorkRelease(w, a) }
 			processes = append(processes, sim.Process{Client: a.Client, Run: run})
 		}
 		return processes
 	}
 	plan.Final = func(w *sim.World) {
-		z := story.NewStage(w, s.lock).Actor("Z")
+		z := story.NewStage(w, s.Lock).Actor("Z")
 		z.Do(func() { checkAvailable(w, z) })
 	}
 	return plan

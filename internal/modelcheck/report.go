@@ -10,20 +10,20 @@ import (
 )
 
 // format describes the search's bounds, its result, and each shortest counterexample.
-func (s *search) format(test string, r sim.Report) string {
+func (s Search) format(test string, r sim.Report) string {
 	var out strings.Builder
-	clients := strings.Join(strings.Split(s.clients, ""), ", ")
-	fmt.Fprintf(&out, "\n%s: clients %s; a key can expire at any step\n", s.lock.Dir, clients)
+	clients := strings.Join(s.clientNames(), ", ")
+	fmt.Fprintf(&out, "\n%s: clients %s; a key can expire at any step\n", s.Lock.Dir, clients)
 	for _, bound := range []struct {
 		name  string
 		limit int
 	}{
-		{"client crashes", s.limits.Crashes},
-		{"lost replies", s.limits.LostReplies},
-		{"delivered renewals", s.limits.Renewals},
-		{"node outages", s.limits.Outages},
-		{"node restarts without data", s.limits.EmptyRestarts},
-		{"clock jumps", s.limits.ClockJumps},
+		{"client crashes", s.Budget.Crashes},
+		{"lost replies", s.Budget.LostReplies},
+		{"delivered renewals", s.Budget.Renewals},
+		{"node outages", s.Budget.Outages},
+		{"node restarts without data", s.Budget.EmptyRestarts},
+		{"clock jumps", s.Budget.ClockJumps},
 	} {
 		if bound.limit > 0 {
 			fmt.Fprintf(&out, "%s: up to %d, at any step\n", bound.name, bound.limit)
@@ -46,9 +46,9 @@ func (s *search) format(test string, r sim.Report) string {
 	return out.String()
 }
 
-func (s *search) replayCommand(test, schedule string) string {
+func (s Search) replayCommand(test, schedule string) string {
 	return strings.Join([]string{
-		"go test -v ./internal/integration/" + s.lock.Dir,
+		"go test -v ./internal/integration/" + s.Lock.Dir,
 		"-run " + shellQuote(test+"$"),
 		"-schedule=" + shellQuote(schedule),
 	}, " \\\n    ")

@@ -21,7 +21,13 @@ type Plan struct {
 	Final        func(w *World)           // optional; runs after all programs and TTLs have ended
 	TTL          time.Duration            // the longest TTL that the programs use
 	MaxSchedules int                      // stops the search, which is then not exhaustive
+	Budget       Budget
 
+	noReduction bool // for tests: merge no states and ignore symmetry
+}
+
+// Budget limits the faults and renewals in one schedule. Keys can expire regardless.
+type Budget struct {
 	Crashes       int // client crashes
 	LostReplies   int // commands that are executed but whose reply is lost
 	Outages       int // node crashes, each permanent or followed by a restart with the data
@@ -32,8 +38,6 @@ type Plan struct {
 	// forever, so the lock must time them out. A renewal is a request that matches resp.Extends,
 	// from a client that has entered the critical section.
 	Renewals int
-
-	noReduction bool // for tests: merge no states and ignore symmetry
 }
 
 // Process is a client and its program.

@@ -15,22 +15,22 @@ func exploreOnce(t *testing.T, p Plan) Report {
 }
 
 func withCrash(p Plan) Plan {
-	p.Crashes = 1
+	p.Budget.Crashes = 1
 	return p
 }
 
 func withLostReply(p Plan) Plan {
-	p.LostReplies = 1
+	p.Budget.LostReplies = 1
 	return p
 }
 
 func withOutage(p Plan) Plan {
-	p.Outages = 1
+	p.Budget.Outages = 1
 	return p
 }
 
 func withEmptyRestart(p Plan) Plan {
-	p.EmptyRestarts = 1
+	p.Budget.EmptyRestarts = 1
 	return p
 }
 
@@ -96,7 +96,7 @@ func TestExploreFinds(t *testing.T) {
 			"A.B", []Verdict{OutlivesKey},
 		},
 	} {
-		if RaceDetector && tt.plan.Crashes > 0 {
+		if RaceDetector && tt.plan.Budget.Crashes > 0 {
 			continue // the race detector keeps memory for every schedule
 		}
 		t.Run(tt.name, func(t *testing.T) {
@@ -176,7 +176,7 @@ func TestMergingIsSound(t *testing.T) {
 // A renewal is a step like any other request: it can be delayed past the expiry.
 func TestRenewalsAreSteps(t *testing.T) {
 	p := watchdogPlan("A", toyWatchdog{script: extendOwn})
-	p.Renewals = 1
+	p.Budget.Renewals = 1
 	require.Equal(t, "A t w", nextSteps(t, p, "A"))
 	require.Equal(t, "A A' t", nextSteps(t, p, "A.w"), "the work, and the renewal")
 	require.Equal(t, "A A'", nextSteps(t, p, "A.w.t"))
@@ -186,14 +186,14 @@ func TestRenewalsAreSteps(t *testing.T) {
 	last := h.Events[len(h.Events)-1]
 	require.Equal(t, []any{"extend", 30 * sec, 20 * sec}, []any{last.Text, last.At, last.Late})
 
-	p.Renewals = 0
+	p.Budget.Renewals = 0
 	require.Equal(t, "A t", nextSteps(t, p, "A"))
 	require.Equal(t, "A", nextSteps(t, p, "A.t"), "the renewal is lost")
 }
 
 // Two equal requests are not interchangeable, because the client may have timed out on one.
 func TestSendTimeIsPartOfTheState(t *testing.T) {
-	p := Plan{TTL: ttl, Renewals: 2, Setup: func(w *World) []Process {
+	p := Plan{TTL: ttl, Budget: Budget{Renewals: 2}, Setup: func(w *World) []Process {
 		a := w.Client("A", w.Node("Redis"))
 		return []Process{{Client: a, Run: func() {
 			_, _ = setWithTTL(a, tokenOf(1))
@@ -214,7 +214,7 @@ func TestSendTimeIsPartOfTheState(t *testing.T) {
 func TestSeveralNodes(t *testing.T) {
 	p := quorumPlan("AB", 3, 2)
 	require.Equal(t, "A1 A2 A3", nextSteps(t, p, ""))
-	p.Crashes, p.LostReplies = 1, 1
+	p.Budget.Crashes, p.Budget.LostReplies = 1, 1
 	require.Equal(t, "A1 A3 B1 B2 B3 t A1~ A3~ B1~ B2~ B3~ A! B!", nextSteps(t, p, "A2"))
 	require.Equal(t, "B1 B2 B3 t B1~ B2~ B3~", nextSteps(t, p, "A2.A!"))
 	require.Equal(t, "A3 B1 B2 B3 t A! B!", nextSteps(t, p, "A2.A1~"))
@@ -315,7 +315,7 @@ func TestQuorumToleratesAnOutageAndALostReply(t *testing.T) {
 		t.Skip("too slow under the race detector")
 	}
 	p := quorumPlanWithTTL(0, "AB", 3, 2)
-	p.Outages, p.LostReplies = 1, 1
+	p.Budget.Outages, p.Budget.LostReplies = 1, 1
 	r := exploreOnce(t, p)
 	require.True(t, r.Exhaustive)
 	require.Empty(t, r.Shortest)

@@ -13,7 +13,7 @@ import (
 type scheduler struct {
 	w            *World
 	plan         Plan
-	budget       Plan // the plan's fault limits, minus the faults injected so far
+	budget       Budget // what is left of the plan's budget
 	processes    []Process
 	started      map[*Client]bool // clients that have had a request selected
 	justFinished bool             // a program returned during the last step
@@ -29,7 +29,7 @@ func newScheduler(p Plan, w *World) *scheduler {
 	s := &scheduler{
 		w:        w,
 		plan:     p,
-		budget:   p,
+		budget:   p.Budget,
 		started:  map[*Client]bool{},
 		finished: map[*Client]bool{},
 		activity: make(chan struct{}, 1),
@@ -98,7 +98,7 @@ func (s *scheduler) unlockAll() {
 // exposeLateRenewals waits for one TTL after a program has returned, so that a leaked watchdog
 // shows up in the history. State merging can then assume that a finished client stays silent.
 func (s *scheduler) exposeLateRenewals() {
-	if s.plan.Renewals > 0 && s.justFinished {
+	if s.plan.Budget.Renewals > 0 && s.justFinished {
 		time.Sleep(s.plan.TTL)
 	}
 }

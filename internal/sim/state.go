@@ -22,9 +22,7 @@ func (s *scheduler) state() string {
 	for _, numbers := range numberings(s.w.nodes) {
 		descriptions = append(descriptions, s.describe(checker, numbers))
 	}
-	b := s.budget
-	budget := []int{b.Crashes, b.LostReplies, b.Renewals, b.Outages, b.EmptyRestarts, b.ClockJumps}
-	return fmt.Sprintf("%v %v\n%s", s.w.Now(), budget, slices.Min(descriptions))
+	return fmt.Sprintf("%v %v\n%s", s.w.Now(), s.budget, slices.Min(descriptions))
 }
 
 // numbering maps each node's name to a number, starting at 1.

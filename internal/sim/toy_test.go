@@ -223,7 +223,7 @@ return 1`
 func watchdogPlan(clients string, watchdog toyWatchdog) Plan {
 	p := toyPlan(clients, correct)
 	setup := p.Setup
-	p.Renewals = 2
+	p.Budget.Renewals = 2
 	p.Setup = func(w *World) []Process {
 		processes := setup(w)
 		for i := range processes {

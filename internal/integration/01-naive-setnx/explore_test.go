@@ -3,11 +3,17 @@ package naivesetnx_test
 import (
 	"testing"
 
+	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/modelcheck"
 	"example.com/redislock/internal/sim"
 )
 
 // Explores every interleaving of three clients, with an expiry and one crash at any step.
 func TestExplore(t *testing.T) {
-	modelcheck.All(t, "01", "ABC", sim.Plan{Crashes: 1}, sim.LeftNoTTL, sim.DeletedOthers)
+	modelcheck.Run(t, modelcheck.Search{
+		Lock:           locks.NaiveSetNX,
+		Clients:        3,
+		Budget:         sim.Budget{Crashes: 1},
+		WantViolations: []sim.Verdict{sim.LeftNoTTL, sim.DeletedOthers},
+	})
 }

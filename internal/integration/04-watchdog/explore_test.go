@@ -3,6 +3,7 @@ package watchdog_test
 import (
 	"testing"
 
+	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/modelcheck"
 	"example.com/redislock/internal/sim"
 )
@@ -10,11 +11,19 @@ import (
 // Explores every interleaving of two clients and their renewals, with an expiry and one crash at
 // any step.
 func TestExplore(t *testing.T) {
-	modelcheck.All(t, "04", "AB", sim.Plan{Crashes: 1, Renewals: 1})
+	modelcheck.Run(t, modelcheck.Search{
+		Lock:    locks.Watchdog,
+		Clients: 2,
+		Budget:  sim.Budget{Crashes: 1, Renewals: 1},
+	})
 }
 
 // A hung renewal is retried, and the first copy arrives before the retry, after it, or never. In
 // every case the holder stops before the key expires.
 func TestExploreOverlappingRenewals(t *testing.T) {
-	modelcheck.All(t, "04", "A", sim.Plan{Renewals: 3})
+	modelcheck.Run(t, modelcheck.Search{
+		Lock:    locks.Watchdog,
+		Clients: 1,
+		Budget:  sim.Budget{Renewals: 3},
+	})
 }

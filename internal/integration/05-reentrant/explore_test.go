@@ -126,13 +126,13 @@ func TestEveryOrderOfTheLock(t *testing.T) {
 		return processes
 	}
 	t.Run("no renewal arrives", func(t *testing.T) {
-		plan.Renewals = 0
+		plan.Budget.Renewals = 0
 		requireFinds(t, plan, nil)
 	})
 	t.Run("a renewal and a crash, long", func(t *testing.T) {
 		skipUnlessLong(t)
-		plan.Renewals = 1
-		plan.Crashes = 1
+		plan.Budget.Renewals = 1
+		plan.Budget.Crashes = 1
 		requireFinds(t, plan, nil)
 	})
 }

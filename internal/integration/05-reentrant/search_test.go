@@ -22,9 +22,7 @@ type search struct {
 func (s search) plan(maxSchedules int) sim.Plan {
 	return sim.Plan{
 		TTL:          ttl,
-		Crashes:      s.crashes,
-		LostReplies:  s.lostReplies,
-		Renewals:     2,
+		Budget:       sim.Budget{Crashes: s.crashes, LostReplies: s.lostReplies, Renewals: 2},
 		MaxSchedules: maxSchedules,
 		Setup:        s.setup,
 		Final:        s.checkAvailable,

@@ -3,6 +3,7 @@ package redlock_test
 import (
 	"testing"
 
+	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/modelcheck"
 	"example.com/redislock/internal/sim"
 )
@@ -13,10 +14,20 @@ func TestExplore(t *testing.T) {
 	skipIfShort(t)
 	limit := max(500, sim.Long(20_000))
 	t.Run("a node dies", func(t *testing.T) {
-		modelcheck.All(t, "06", "AB", sim.Plan{Outages: 1, MaxSchedules: limit})
+		modelcheck.Run(t, modelcheck.Search{
+			Lock:         locks.Redlock,
+			Clients:      2,
+			Budget:       sim.Budget{Outages: 1},
+			MaxSchedules: limit,
+		})
 	})
 	t.Run("a client crashes, a reply is lost", func(t *testing.T) {
-		modelcheck.All(t, "06", "AB", sim.Plan{Crashes: 1, LostReplies: 1, MaxSchedules: limit})
+		modelcheck.Run(t, modelcheck.Search{
+			Lock:         locks.Redlock,
+			Clients:      2,
+			Budget:       sim.Budget{Crashes: 1, LostReplies: 1},
+			MaxSchedules: limit,
+		})
 	})
 }
 
@@ -27,10 +38,22 @@ func TestExploreFindsTheLimits(t *testing.T) {
 		t.Skip("too slow under the race detector")
 	}
 	t.Run("a node comes back empty", func(t *testing.T) {
-		modelcheck.All(t, "06", "AB", sim.Plan{EmptyRestarts: 1, MaxSchedules: 500}, sim.TwoValidLeases)
+		modelcheck.Run(t, modelcheck.Search{
+			Lock:           locks.Redlock,
+			Clients:        2,
+			Budget:         sim.Budget{EmptyRestarts: 1},
+			MaxSchedules:   500,
+			WantViolations: []sim.Verdict{sim.TwoValidLeases},
+		})
 	})
 	t.Run("a clock jumps", func(t *testing.T) {
-		modelcheck.All(t, "06", "AB", sim.Plan{ClockJumps: 1, MaxSchedules: 500}, sim.TwoValidLeases)
+		modelcheck.Run(t, modelcheck.Search{
+			Lock:           locks.Redlock,
+			Clients:        2,
+			Budget:         sim.Budget{ClockJumps: 1},
+			MaxSchedules:   500,
+			WantViolations: []sim.Verdict{sim.TwoValidLeases},
+		})
 	})
 }
 
