@@ -26,7 +26,8 @@ func TestRenewalDelay(t *testing.T) {
 	}
 }
 
-// W1: the watchdog exits when the lock is lost, and Do reports a loss that no timer has seen yet.
+// The watchdog exits when the lock is lost, and Do reports a loss that no timer has seen yet.
+// Covers W1 in docs/faults.md.
 func TestLossStopsWatchdogAndFailsDo(t *testing.T) {
 	server := miniredis.RunT(t)
 	rdb := redis.NewClient(&redis.Options{Addr: server.Addr()})

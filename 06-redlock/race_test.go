@@ -14,7 +14,8 @@ import (
 func TestMain(m *testing.M) { story.Main(m) }
 
 // Replication is asynchronous: the primary replies before the replica has the key. A failover in
-// between loses the lock. (F1)
+// between loses the lock.
+// Covers F1 in docs/faults.md.
 func TestFailover(t *testing.T) {
 	story.Run(t, story.Scenario{
 		Chapter:  "06",
@@ -36,7 +37,8 @@ func TestFailover(t *testing.T) {
 	})
 }
 
-// A holder that cannot renew on a quorum must stop before another client can collect one. (Q6)
+// A holder that cannot renew on a quorum must stop before another client can collect one.
+// Covers Q6 in docs/faults.md.
 func TestMajorityLost(t *testing.T) {
 	story.Run(t, story.Scenario{
 		Chapter: "06",
@@ -75,7 +77,8 @@ func TestRestartDelayed(t *testing.T) {
 	})
 }
 
-// Redlock assumes that a node remembers its vote. TestRestartDelayed shows the remedy. (Q6)
+// Redlock assumes that a node remembers its vote. TestRestartDelayed shows the remedy.
+// Covers Q6 in docs/faults.md.
 func TestNodeRestartsEmpty(t *testing.T) {
 	story.Run(t, story.Scenario{
 		Chapter: "06",

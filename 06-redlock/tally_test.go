@@ -57,7 +57,8 @@ func TestTallyRenewOrReleaseResult(t *testing.T) {
 	assert.NotErrorIs(t, err, ErrNotHeld, "a quorum may still have the key")
 }
 
-// Q1: the lock is valid for as long as a quorum is: with three nodes, until the second deadline.
+// The lock is valid for as long as a quorum is: with three nodes, until the second deadline.
+// Covers Q1 in docs/faults.md.
 func TestQuorumValidity(t *testing.T) {
 	now := time.Now()
 	short, long := newValidity(now, time.Second), newValidity(now, time.Minute)

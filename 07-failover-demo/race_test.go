@@ -13,7 +13,8 @@ import (
 func TestMain(m *testing.M) { story.Main(m) }
 
 // A GC pause or VM stall can come after the holder has checked its context and before it writes. No
-// lock can stop that write; only the storage can reject it. (W8)
+// lock can stop that write; only the storage can reject it.
+// Covers W8 in docs/faults.md.
 func TestHolderFrozen(t *testing.T) {
 	story.Run(t, story.Scenario{
 		Chapter:  "07",

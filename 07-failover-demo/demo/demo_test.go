@@ -101,8 +101,9 @@ func TestSlowStart(t *testing.T) {
 	requireDocumentedOutcome(t, newDemo(t, "4,5", "03"))
 }
 
-// F2: WAIT detects a lagging replica only on the connection that wrote, and does not control which
+// WAIT detects a lagging replica only on the connection that wrote, and does not control which
 // replica is promoted.
+// Covers F2 in docs/faults.md.
 func TestWait(t *testing.T) {
 	t.Parallel()
 	d := newDemo(t, "wait", "")

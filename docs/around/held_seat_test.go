@@ -7,7 +7,8 @@ import (
 	"example.com/redislock/internal/story"
 )
 
-// U5: Ann has ten minutes to pay, and her payment is authorized ten seconds too late.
+// Ann has ten minutes to pay, and her payment is authorized ten seconds too late.
+// Covers U5 in docs/faults.md.
 func TestSeatIsHeldWhileItsBuyerPays(t *testing.T) {
 	story.Compare(t, story.Comparison{
 		Dir:     dir,

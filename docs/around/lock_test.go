@@ -6,7 +6,8 @@ import (
 	"example.com/redislock/internal/story"
 )
 
-// U4: a lock excludes only clients that use the same key.
+// A lock excludes only clients that use the same key.
+// Covers U4 in docs/faults.md.
 func TestKeyNamesTheBuyer(t *testing.T) {
 	story.Compare(t, story.Comparison{
 		Dir:     dir,
@@ -23,7 +24,8 @@ func lockPerBuyer(s *server) {
 	s.Sell()
 }
 
-// U4: a coarse key serializes unrelated work.
+// A coarse key serializes unrelated work.
+// Covers U4 in docs/faults.md.
 func TestKeyNamesTheWholeShop(t *testing.T) {
 	story.Compare(t, story.Comparison{
 		Dir:     dir,
@@ -46,7 +48,8 @@ func lockPerItem(s *server) {
 	s.SellOwnItem()
 }
 
-// U6: a failed acquire must stop the handler.
+// A failed acquire must stop the handler.
+// Covers U6 in docs/faults.md.
 func TestTryLockResultIgnored(t *testing.T) {
 	story.Compare(t, story.Comparison{
 		Dir:     dir,
@@ -71,7 +74,8 @@ func stopIfBusy(s *server) {
 	s.Sell()
 }
 
-// U8: a goroutine, callback or queued job can outlive the critical section.
+// A goroutine, callback or queued job can outlive the critical section.
+// Covers U8 in docs/faults.md.
 func TestAsyncWorkOutlivesLock(t *testing.T) {
 	story.Compare(t, story.Comparison{
 		Dir:     dir,

@@ -13,7 +13,8 @@ import (
 
 func TestMain(m *testing.M) { story.Main(m) }
 
-// U1: deferred calls run in reverse order.
+// Deferred calls run in reverse order.
+// Covers U1 in docs/faults.md.
 func TestUnlockBeforeCommit(t *testing.T) {
 	story.Compare(t, story.Comparison{
 		Dir:      dir,

@@ -6,7 +6,8 @@ import (
 	"example.com/redislock/internal/story"
 )
 
-// U2: a value read before acquiring may be stale afterwards.
+// A value read before acquiring may be stale afterwards.
+// Covers U2 in docs/faults.md.
 func TestReadBeforeLock(t *testing.T) {
 	story.Compare(t, story.Comparison{
 		Dir:     dir,
@@ -26,7 +27,8 @@ func readBeforeLock(s *server) {
 	s.Commit()
 }
 
-// U2: under REPEATABLE READ, every read in a transaction uses the same snapshot.
+// Under REPEATABLE READ, every read in a transaction uses the same snapshot.
+// Covers U2 in docs/faults.md.
 func TestTransactionOlderThanTheLock(t *testing.T) {
 	story.Compare(t, story.Comparison{
 		Dir:     dir,
@@ -46,7 +48,8 @@ func beginBeforeLock(s *server) {
 	s.Commit()
 }
 
-// U3: many frameworks route reads to a replica automatically.
+// Many frameworks route reads to a replica automatically.
+// Covers U3 in docs/faults.md.
 func TestNextHolderReadsAReplica(t *testing.T) {
 	story.Compare(t, story.Comparison{
 		Dir:     dir,
@@ -66,7 +69,8 @@ func readFromReplica(s *server) {
 	s.Commit()
 }
 
-// U7: both servers have missed the same cache entry.
+// Both servers have missed the same cache entry.
+// Covers U7 in docs/faults.md.
 func TestDoubleCheckedLocking(t *testing.T) {
 	story.Compare(t, story.Comparison{
 		Dir:     dir,

@@ -17,6 +17,7 @@ import (
 )
 
 // outageCases cover retryable errors and connection problems.
+// A name starts with the ID of its fault in docs/faults.md, if it has one.
 var outageCases = []testCase{
 	{
 		name:        "C1_retryable_errors_are_retried",

@@ -8,7 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// F1: a failover loses the acknowledged writes that were not replicated. Earlier writes survive.
+// A failover loses the acknowledged writes that were not replicated. Earlier writes survive.
+// Covers F1 in docs/faults.md.
 func TestAcknowledgedWriteIsLostInAFailover(t *testing.T) {
 	ctx := t.Context()
 	g := StartGroup(t)

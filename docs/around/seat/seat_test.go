@@ -52,7 +52,8 @@ func (b *fakeBank) Cancel(_ context.Context, payment string) error {
 	return nil
 }
 
-// U5: a reservation never sells a seat twice.
+// A reservation never sells a seat twice.
+// Covers U5 in docs/faults.md.
 func TestSeat(t *testing.T) {
 	db := openDB(t)
 	reset := func(t *testing.T) {

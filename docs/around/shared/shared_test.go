@@ -45,7 +45,8 @@ func cachedPrice(c *sim.Client, fill func(context.Context) (string, error)) (str
 	return Cached(ctx, c.Redis(), watchdog.New(c.Redis()), priceKey, time.Hour, fill)
 }
 
-// U7: ten servers miss the same entry, and only one queries the database.
+// Ten servers miss the same entry, and only one queries the database.
+// Covers U7 in docs/faults.md.
 func TestCached(t *testing.T) {
 	var fills atomic.Int32
 	fill := func(context.Context) (string, error) {
@@ -147,7 +148,8 @@ func TestCachedWhileThePriceChanges(t *testing.T) {
 	}
 }
 
-// U7: ten servers need a new access token, and the refresh token is single-use.
+// Ten servers need a new access token, and the refresh token is single-use.
+// Covers U7 in docs/faults.md.
 func TestAccessToken(t *testing.T) {
 	var spent atomic.Bool
 	refresh := func(_ context.Context, token string) (Tokens, error) {

@@ -44,8 +44,9 @@ func TestRetryDoesNotRepeatKeyPrefix(t *testing.T) {
 	})
 }
 
-// C6: the rollback runs on a goroutine where the caller cannot recover. A hook that panics there
-// must not crash the process.
+// The rollback runs on a goroutine where the caller cannot recover. A hook that panics there must
+// not crash the process.
+// Covers C6 in docs/faults.md.
 func TestPanicDuringRollbackIsContained(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		a := w.Client("A", w.Node("Redis"))

@@ -55,8 +55,9 @@ func TestNestedLockWaitsUntilItsDeadline(t *testing.T) {
 	})
 }
 
-// A9: an unanswered command occupies its connection until ReadTimeout. With a pool of one, no
-// renewal can be sent meanwhile and a short lease is lost. With two, it survives.
+// An unanswered command occupies its connection until ReadTimeout. With a pool of one, no renewal
+// can be sent meanwhile and a short lease is lost. With two, it survives.
+// Covers A9 in docs/faults.md.
 func TestRenewalNeedsASpareConnection(t *testing.T) {
 	for _, size := range []int{1, 2} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {

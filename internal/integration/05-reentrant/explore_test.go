@@ -19,8 +19,9 @@ const allSchedules = 100_000
 // counterexamples maps each violation to the shortest schedule that causes it.
 type counterexamples map[sim.Verdict]string
 
-// N2: two owners each acquire twice and release twice, and the key can expire at any step. The
+// Two owners each acquire twice and release twice, and the key can expire at any step. The
 // chapter's scripts are safe in every interleaving, and each naive protocol has a counterexample.
+// Covers N2 in docs/faults.md.
 func TestEveryOrder(t *testing.T) {
 	if sim.RaceDetector {
 		t.Skip("runs only Lua scripts, so the race detector has nothing to check")
@@ -114,7 +115,8 @@ func TestEveryOrder(t *testing.T) {
 	}
 }
 
-// N2: the same search with the complete lock, including its watchdog and its deadline.
+// The same search with the complete lock, including its watchdog and its deadline.
+// Covers N2 in docs/faults.md.
 func TestEveryOrderOfTheLock(t *testing.T) {
 	plan := search{protocol: tokenList(captureScripts(t))}.plan(allSchedules)
 	plan.Setup = func(w *sim.World) []sim.Process {

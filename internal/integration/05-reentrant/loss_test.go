@@ -42,8 +42,9 @@ func TestUnlockHidesNoLoss(t *testing.T) {
 	})
 }
 
-// R5, F4: the key is lost and the same owner acquires it again. The stale handles can neither
-// release nor extend the new acquisition, and their next renewal detects the loss.
+// The key is lost and the same owner acquires it again. The stale handles can neither release nor
+// extend the new acquisition, and their next renewal detects the loss.
+// Covers R5, F4 in docs/faults.md.
 func TestStaleHandleOfTheSameOwner(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		old := f.mustAcquire(time.Hour)

@@ -14,7 +14,8 @@ import (
 	"example.com/redislock/internal/resp"
 )
 
-// A2: an inner acquire with an unknown outcome is rolled back without affecting the outer lock.
+// An inner acquire with an unknown outcome is rolled back without affecting the outer lock.
+// Covers A2 in docs/faults.md.
 func TestInnerAcquireIsRolledBack(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		late := f.client.DeliverLate(resp.Acquires)
@@ -31,8 +32,9 @@ func TestInnerAcquireIsRolledBack(t *testing.T) {
 	})
 }
 
-// A2: an inner acquire that arrives after its rollback leaves an orphaned token, which the outer
-// Unlock removes.
+// An inner acquire that arrives after its rollback leaves an orphaned token, which the outer Unlock
+// removes.
+// Covers A2 in docs/faults.md.
 func TestOuterUnlockRemovesDelayedAcquire(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		late := f.client.DeliverLate(resp.Acquires)

@@ -14,7 +14,8 @@ import (
 	"example.com/redislock/internal/sim"
 )
 
-// N1: two owners exclude each other even if they share a Locker and a goroutine.
+// Two owners exclude each other even if they share a Locker and a goroutine.
+// Covers N1 in docs/faults.md.
 func TestTwoOwnersInOneProcess(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		others := []context.Context{ctx, reentrant.WithOwner(ctx), reentrant.WithOwner(f.ownerCtx)}
@@ -26,8 +27,9 @@ func TestTwoOwnersInOneProcess(t *testing.T) {
 	})
 }
 
-// N1: the owner ID does not depend on the host or the process, so identical containers are
-// different owners.
+// The owner ID does not depend on the host or the process, so identical containers are different
+// owners.
+// Covers N1 in docs/faults.md.
 func TestOwnerIDIsRandom(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner, err := f.locker.TryLock(f.ownerCtx, "order:1", ttl)

@@ -37,7 +37,8 @@ func TestUnlockInAnyOrder(t *testing.T) {
 	})
 }
 
-// N3: an extra Unlock returns ErrNotHeld and changes nothing in Redis.
+// An extra Unlock returns ErrNotHeld and changes nothing in Redis.
+// Covers N3 in docs/faults.md.
 func TestExtraUnlockWritesNothing(t *testing.T) {
 	history := withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(ttl)

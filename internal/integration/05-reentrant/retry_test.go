@@ -9,7 +9,8 @@ import (
 	"example.com/redislock/internal/resp"
 )
 
-// A1: an outer or inner acquire that is retried after lost replies adds its token only once.
+// An outer or inner acquire that is retried after lost replies adds its token only once.
+// Covers A1 in docs/faults.md.
 func TestAcquireIsIdempotent(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		require.NoError(f, f.outer.Unlock(ctx))
@@ -25,7 +26,8 @@ func TestAcquireIsIdempotent(t *testing.T) {
 	})
 }
 
-// R4: an inner or outer release that is retried after lost replies removes only its own token.
+// An inner or outer release that is retried after lost replies removes only its own token.
+// Covers R4 in docs/faults.md.
 func TestReleaseIsIdempotent(t *testing.T) {
 	history := withOuterLock(t, func(f *fixture) {
 		second := f.mustAcquire(ttl)
@@ -43,8 +45,9 @@ func TestReleaseIsIdempotent(t *testing.T) {
 	require.Len(t, history.Times("release", "0"), 1, "the outer retry finds the key gone")
 }
 
-// R4: a retried inner Unlock reports success within its own TTL, even if the shorter outer lease
-// has run out in the meantime.
+// A retried inner Unlock reports success within its own TTL, even if the shorter outer lease has
+// run out in the meantime.
+// Covers R4 in docs/faults.md.
 func TestInnerReleaseIsRemembered(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(time.Hour)

@@ -148,7 +148,8 @@ func TestPersistedKey(t *testing.T) {
 	})
 }
 
-// W7: WithMaxHold applies to each acquisition separately.
+// WithMaxHold applies to each acquisition separately.
+// Covers W7 in docs/faults.md.
 func TestMaxHoldIsPerHandle(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		f.At(60 * time.Second)

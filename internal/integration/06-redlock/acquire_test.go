@@ -141,7 +141,8 @@ func TestAcquireDoesNotOvertakeOwnRelease(t *testing.T) {
 	})
 }
 
-// Q7: with one node hung, two clients each win one vote. Both must eventually acquire the lock.
+// With one node hung, two clients each win one vote. Both must eventually acquire the lock.
+// Covers Q7 in docs/faults.md.
 func TestSplitVotesResolve(t *testing.T) {
 	rounds, timeout := 200, 10*time.Second
 	if sim.RaceDetector {

@@ -31,7 +31,8 @@ func TestExplore(t *testing.T) {
 	})
 }
 
-// Q6: a node that restarts empty, or whose clock jumps, gives two clients valid leases.
+// A node that restarts empty, or whose clock jumps, gives two clients valid leases.
+// Covers Q6 in docs/faults.md.
 func TestExploreFindsTheLimits(t *testing.T) {
 	skipIfShort(t)
 	if sim.RaceDetector {

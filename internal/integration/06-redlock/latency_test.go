@@ -10,7 +10,8 @@ import (
 	redlock "example.com/redislock/06-redlock"
 )
 
-// Q3: acquire, renew, extend and release all return as soon as a quorum has replied.
+// Acquire, renew, extend and release all return as soon as a quorum has replied.
+// Covers Q3 in docs/faults.md.
 func TestHungMinorityAddsNoLatency(t *testing.T) {
 	withNodes(t, 5, func(f *fixture) {
 		client := f.newClient("A")

@@ -10,7 +10,8 @@ import (
 	redlock "example.com/redislock/06-redlock"
 )
 
-// Q6: the next renewal cancels the context, with a cause that distinguishes expired from stolen.
+// The next renewal cancels the context, with a cause that distinguishes expired from stolen.
+// Covers Q6 in docs/faults.md.
 func TestQuorumLossIsDetectedWithinOneInterval(t *testing.T) {
 	for name, tc := range map[string]struct {
 		value string
@@ -125,8 +126,9 @@ func TestExtendReportsQuorumLoss(t *testing.T) {
 	})
 }
 
-// Q6: renewals never recreate an expired key. Outages longer than the TTL therefore add up, even if
+// Renewals never recreate an expired key. Outages longer than the TTL therefore add up, even if
 // only one node is down at a time.
+// Covers Q6 in docs/faults.md.
 func TestSlowRollingRestartLosesLock(t *testing.T) {
 	withNodes(t, 5, func(f *fixture) {
 		lock := f.mustAcquire(f.newClient("A"))

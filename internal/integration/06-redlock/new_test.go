@@ -11,7 +11,8 @@ import (
 	redlock "example.com/redislock/06-redlock"
 )
 
-// Q2: no node may vote twice, however its address is written.
+// No node may vote twice, however its address is written.
+// Covers Q2 in docs/faults.md.
 func TestNewRejectsMissingAndDuplicateNodes(t *testing.T) {
 	type nodes = []redis.UniversalClient
 	node := func(addr string) redis.UniversalClient {
@@ -65,7 +66,8 @@ func TestNewRejectsMissingAndDuplicateNodes(t *testing.T) {
 	require.NoError(t, err, "their servers' addresses are not known yet")
 }
 
-// Q2: four nodes tolerate no more failures than three.
+// Four nodes tolerate no more failures than three.
+// Covers Q2 in docs/faults.md.
 func TestNewWarnsAboutEvenNodeCount(t *testing.T) {
 	var log bytes.Buffer
 	before := slog.Default()

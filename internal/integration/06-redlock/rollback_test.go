@@ -14,7 +14,8 @@ import (
 	"example.com/redislock/internal/sim"
 )
 
-// Q4: a grant that arrives after Unlock has returned is still released.
+// A grant that arrives after Unlock has returned is still released.
+// Covers Q4 in docs/faults.md.
 func TestLateGrantIsReleasedAfterUnlock(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
@@ -28,7 +29,8 @@ func TestLateGrantIsReleasedAfterUnlock(t *testing.T) {
 	})
 }
 
-// Q4: a hung node grants the lock after the attempt has already failed.
+// A hung node grants the lock after the attempt has already failed.
+// Covers Q4 in docs/faults.md.
 func TestLateGrantIsRolledBack(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		f.At(time.Second)
@@ -47,7 +49,8 @@ func TestLateGrantIsRolledBack(t *testing.T) {
 	})
 }
 
-// Q4: the rollback waits for a request only as long as go-redis does. A later grant has to expire.
+// The rollback waits for a request only as long as go-redis does. A later grant has to expire.
+// Covers Q4 in docs/faults.md.
 func TestGrantAfterRollbackBlocksForOneTTL(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
@@ -65,7 +68,8 @@ func TestGrantAfterRollbackBlocksForOneTTL(t *testing.T) {
 	})
 }
 
-// Q4: the caller's deadline stops the attempt, but not its rollback.
+// The caller's deadline stops the attempt, but not its rollback.
+// Covers Q4 in docs/faults.md.
 func TestRollbackOutlivesCallerDeadline(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
@@ -85,7 +89,8 @@ func TestRollbackOutlivesCallerDeadline(t *testing.T) {
 	})
 }
 
-// Q5: the keys of a failed attempt must not block the same client's next one.
+// The keys of a failed attempt must not block the same client's next one.
+// Covers Q5 in docs/faults.md.
 func TestRollbackFinishesBeforeNextAttempt(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
@@ -114,8 +119,9 @@ func TestRollbackFinishesBeforeNextAttempt(t *testing.T) {
 	})
 }
 
-// Q4: a grant whose reply timed out will be rolled back. If a renewal counted that node in the
+// A grant whose reply timed out will be rolled back. If a renewal counted that node in the
 // meantime, the rollback would let a second client reach a quorum.
+// Covers Q4 in docs/faults.md.
 func TestRolledBackGrantDoesNotCount(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A", redlock.WithRenewEvery(4*time.Second))
@@ -140,7 +146,8 @@ func TestRolledBackGrantDoesNotCount(t *testing.T) {
 	})
 }
 
-// C6: a panic in one node's hook reaches the caller, and leaves no key behind.
+// A panic in one node's hook reaches the caller, and leaves no key behind.
+// Covers C6 in docs/faults.md.
 func TestPanicRollsBackOtherNodes(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")

@@ -15,7 +15,8 @@ import (
 	"example.com/redislock/internal/sim"
 )
 
-// Q1: slow replies do not postpone the deadline.
+// Slow replies do not postpone the deadline.
+// Covers Q1 in docs/faults.md.
 func TestValidityCountsFromTheFirstRequest(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A", redlock.WithRequestTimeout(2*time.Second))
@@ -42,7 +43,8 @@ func TestValidityCountsFromTheFirstRequest(t *testing.T) {
 	})
 }
 
-// Q1: time spent waiting in earlier attempts does not shorten the lease.
+// Time spent waiting in earlier attempts does not shorten the lease.
+// Covers Q1 in docs/faults.md.
 func TestValidityCountsFromTheLastAttempt(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client, other := f.newClient("A"), f.newClient("B")
@@ -64,7 +66,8 @@ func TestValidityCountsFromTheLastAttempt(t *testing.T) {
 	})
 }
 
-// Q1: the new deadline counts from the send time, and applies once a quorum has replied.
+// The new deadline counts from the send time, and applies once a quorum has replied.
+// Covers Q1 in docs/faults.md.
 func TestExtendCountsFromItsFirstRequest(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A", redlock.WithRequestTimeout(2*time.Second))

@@ -75,7 +75,8 @@ func TestSlotOfMatchesRealRedis(t *testing.T) {
 	}
 }
 
-// F3: the counter survives a release, an attempt that fails between the rounds, and an expiry.
+// The counter survives a release, an attempt that fails between the rounds, and an expiry.
+// Covers F3 in docs/faults.md.
 func TestCounterNeverExpires(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		f := newFixture(w)

@@ -23,7 +23,8 @@ func newGuard(t *testing.T) *failover.Guard {
 	return failover.NewGuard(rdb)
 }
 
-// F3: a token is accepted repeatedly until the guard has seen a higher one.
+// A token is accepted repeatedly until the guard has seen a higher one.
+// Covers F3 in docs/faults.md.
 func TestGuardRejectsOlderHolders(t *testing.T) {
 	guard := newGuard(t)
 	require.NoError(t, guard.Write(ctx, "stock", "100", 34))

@@ -47,7 +47,8 @@ func TestTokensIncreaseAcrossQuorums(t *testing.T) {
 	})
 }
 
-// F4: only a new acquisition gets a new fencing token.
+// Only a new acquisition gets a new fencing token.
+// Covers F4 in docs/faults.md.
 func TestRenewalKeepsTheToken(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		f := newFixture(w)

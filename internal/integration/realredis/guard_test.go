@@ -13,7 +13,8 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-// A3: with a hung server and default client options, a Guard call returns soon after its deadline.
+// With a hung server and default client options, a Guard call returns soon after its deadline.
+// Covers A3 in docs/faults.md.
 func TestGuardReturnsWhenRedisHangs(t *testing.T) {
 	server := redistest.Start(t)
 	rdb := server.Client(t)

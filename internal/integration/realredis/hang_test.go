@@ -15,8 +15,9 @@ import (
 
 const callTimeout = 50 * time.Millisecond
 
-// A3: with a hung server and default client options, every call returns soon after its context is
-// done. Acquires that were in flight are rolled back when the server resumes.
+// With a hung server and default client options, every call returns soon after its context is done.
+// Acquires that were in flight are rolled back when the server resumes.
+// Covers A3 in docs/faults.md.
 func TestCallsReturnWhenRedisHangs(t *testing.T) {
 	t.Run("deadline", func(t *testing.T) {
 		testHungServer(t, context.DeadlineExceeded, func() context.Context {
@@ -73,8 +74,9 @@ func testHungServer(t *testing.T, wantErr error, newContext func() context.Conte
 	require.NoError(t, kept.Unlock(ctx))
 }
 
-// A3: a call returns on time even if the cluster hangs before the client has its slot map.
-// go-redis fetches that map without the caller's context.
+// A call returns on time even if the cluster hangs before the client has its slot map. go-redis
+// fetches that map without the caller's context.
+// Covers A3 in docs/faults.md.
 func TestCallsReturnWhenAClusterHangs(t *testing.T) {
 	hung, err := net.Listen("tcp", "127.0.0.1:0") // accepts connections and never replies
 	require.NoError(t, err)

@@ -18,8 +18,9 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-// A9: twenty waiters share two connections with the holder, and delay neither its renewals nor its
+// Twenty waiters share two connections with the holder, and delay neither its renewals nor its
 // release.
+// Covers A9 in docs/faults.md.
 func TestWaitersLeaveTheHolderAConnection(t *testing.T) {
 	t.Parallel()
 	const ttl, interval = 4 * time.Second, 200 * time.Millisecond

@@ -55,7 +55,8 @@ func awaitEmpty(t *testing.T, servers ...*redistest.Server) {
 	}
 }
 
-// Q3: no call waits for one hung node of five, and that node is cleaned up when it resumes.
+// No call waits for one hung node of five, and that node is cleaned up when it resumes.
+// Covers Q3 in docs/faults.md.
 func TestRedlockDoesNotWaitForAHungNode(t *testing.T) {
 	f := startFiveNodes(t)
 	slow, order := 0, 0
@@ -108,8 +109,9 @@ func TestRedlockNeedsAQuorum(t *testing.T) {
 	awaitEmpty(t, f.servers[1], f.servers[2])
 }
 
-// Q4: the caller's deadline passes while three of five nodes hang. The other two are rolled back
-// at once, and the three after they resume.
+// The caller's deadline passes while three of five nodes hang. The other two are rolled back at
+// once, and the three after they resume.
+// Covers Q4 in docs/faults.md.
 func TestRedlockRollbackOutlivesTheCaller(t *testing.T) {
 	t.Parallel()
 	f := startFiveNodes(t)
@@ -139,7 +141,8 @@ func TestRedlockUnlockWithCancelledContext(t *testing.T) {
 	awaitEmpty(t, f.servers...)
 }
 
-// Q7: two clients that start at the same instant both acquire, one after the other.
+// Two clients that start at the same instant both acquire, one after the other.
+// Covers Q7 in docs/faults.md.
 func TestRedlockSimultaneousAcquires(t *testing.T) {
 	t.Parallel()
 	f := startFiveNodes(t)

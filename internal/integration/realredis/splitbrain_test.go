@@ -11,8 +11,9 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-// F1: split brain. A primary that is partitioned from its replica and the Sentinels keeps serving
-// its clients, so both it and the promoted replica grant the same lock.
+// Split brain. A primary that is partitioned from its replica and the Sentinels keeps serving its
+// clients, so both it and the promoted replica grant the same lock.
+// Covers F1 in docs/faults.md.
 func TestBothSidesGrant(t *testing.T) {
 	t.Parallel()
 	group := redistest.StartPartitionableGroup(t)
@@ -25,8 +26,9 @@ func TestBothSidesGrant(t *testing.T) {
 	require.NoError(t, b.Context().Err(), "there are two holders")
 }
 
-// F1: min-replicas-to-write makes a partitioned primary reject locks after min-replicas-max-lag. A
-// lock acquired before then can still have two holders.
+// min-replicas-to-write makes a partitioned primary reject locks after min-replicas-max-lag. A lock
+// acquired before then can still have two holders.
+// Covers F1 in docs/faults.md.
 func TestMinReplicasNarrowTheSplit(t *testing.T) {
 	t.Parallel()
 	group := redistest.StartPartitionableGroup(t)

@@ -21,7 +21,8 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-// C2: the replica is promoted, and the DNS name follows. Open connections stay on the old primary.
+// The replica is promoted, and the DNS name follows. Open connections stay on the old primary.
+// Covers C2 in docs/faults.md.
 func TestPlannedFailover(t *testing.T) {
 	forEachLock(t, chapters(), persistent, func(t *testing.T, f fixture) {
 		var replicas []*redistest.Server
@@ -39,7 +40,8 @@ func TestPlannedFailover(t *testing.T) {
 	})
 }
 
-// C1, C3: each server in turn restarts with its data.
+// Each server in turn restarts with its data.
+// Covers C1, C3 in docs/faults.md.
 func TestRestart(t *testing.T) {
 	forEachLock(t, chapters(), persistent, func(t *testing.T, f fixture) {
 		f.requireNoLockLost(t, func() {

@@ -69,8 +69,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// C1, C2, C3, F3: clients increment a counter under the lock while a fault is injected. No update
-// is lost, fencing tokens increase, a held lock stays held, and every client makes progress.
+// Clients increment a counter under the lock while a fault is injected. No update is lost, fencing
+// tokens increase, a held lock stays held, and every client makes progress.
+// Covers C1, C2, C3, F3 in docs/faults.md.
 func TestFaults(t *testing.T) {
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, concurrentCases)

@@ -63,8 +63,9 @@ var interleavings = map[string]func(a, b *buyer){
 
 const readCommitted, repeatableRead = sql.LevelReadCommitted, sql.LevelRepeatableRead
 
-// U1, U2: whether the last item is sold twice depends on the interleaving, the isolation level and
-// the schema.
+// Whether the last item is sold twice depends on the interleaving, the isolation level and the
+// schema.
+// Covers U1, U2 in docs/faults.md.
 func TestOrderOfLockAndTransaction(t *testing.T) {
 	db := pgtest.Start(t)
 	_, err := db.Exec("CREATE TABLE items (stock int); CREATE TABLE orders (item int)")

@@ -1,6 +1,7 @@
 package docgen
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -8,36 +9,36 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/source"
 )
 
-// docs/faults.md gives each kind of fault an ID, such as Q1. A test claims IDs at the start of its
-// comment ("// Q1, Q2: ...") or at the end ("... (Q1)"). A contract case starts its name with them.
+// docs/faults.md gives each kind of fault an ID, such as Q1. A test claims IDs with the comment line
+// "Covers Q1, Q2 in docs/faults.md." A contract case starts its name with them.
 var (
 	faultRow      = regexp.MustCompile(`(?m)^\| ([A-Z]\d+) \|`)
 	faultID       = regexp.MustCompile(`[A-Z]\d+`)
-	commentedTest = regexp.MustCompile(`(?m)^((?://.*\n)+)func (Test\w+)\(`)
-	idsInComment  = regexp.MustCompile(`^// [A-Z]\d+(, [A-Z]\d+)*: |\([A-Z]\d+(, [A-Z]\d+)*\)\n$`)
+	coversComment = regexp.MustCompile(`(?m)^// Covers (.*) in docs/faults\.md\.$`)
 	contractCase  = regexp.MustCompile(`"((?:[A-Z]\d+_)+)([\w']+)"`)
 	chapterDir    = regexp.MustCompile(`^(\d\d)-[^/]+$`)
 )
+
+const contractDir = "internal/contract"
+
+// contractSuites maps each chapter's contract tests to the variables that list their cases.
+var contractSuites = map[string]string{
+	"TestContract": "commonCases",
+	"TestRenewal":  "watchdogCases",
+}
 
 // faultIndex maps a fault ID and a test's name to that test's cases, or to links to the test.
 type faultIndex map[string]map[string][]string
 
 // faults lists the tests for each fault whose ID starts with the given letter.
 func (g *generator) faults(p page, args []string) (string, error) {
-	code, err := source.ReadTree(g.repo.Root, ".go")
-	if err != nil {
-		return "", err
-	}
 	index := faultIndex{}
-	for _, file := range code.Names() {
-		if strings.HasSuffix(file, "_test.go") {
-			index.addTests(p, file, code[file])
-		} else if strings.HasPrefix(file, "internal/contract/") {
-			index.addContractCases(file, code[file])
-		}
+	if err := errors.Join(index.addTests(g.repo, p), index.addContractCases(g.repo)); err != nil {
+		return "", err
 	}
 	maps.DeleteFunc(index, func(id string, _ map[string][]string) bool {
 		return !strings.HasPrefix(id, args[0])
@@ -66,26 +67,59 @@ func formatTests(tests map[string][]string) string {
 	return strings.Join(items, "; ")
 }
 
-func (index faultIndex) addTests(p page, file, text string) {
-	label := strings.TrimPrefix(path.Dir(file), "internal/integration/")
-	label = chapterDir.ReplaceAllString(label, "$1")
-	for _, match := range commentedTest.FindAllStringSubmatch(text, -1) {
-		comment, test := match[1], match[2]
-		line := source.LineAt(text, strings.Index(text, "func "+test+"("))
-		link := fmt.Sprintf("[%s](%s#L%d)", label, p.linkTo(file), line)
-		index.add(idsInComment.FindString(comment), test, link)
+// addTests adds the tests whose comments claim a fault, with links from the page.
+func (index faultIndex) addTests(r *repo.Repo, p page) error {
+	files, err := source.ReadTree(r.Root, ".go")
+	if err != nil {
+		return err
 	}
+	maps.DeleteFunc(files, func(_, text string) bool { return !coversComment.MatchString(text) })
+	decls, err := files.Decls()
+	if err != nil {
+		return err
+	}
+	for _, d := range decls {
+		if match := coversComment.FindStringSubmatch(d.Doc()); match != nil {
+			line := source.LineAt(d.FileText, d.Start)
+			link := fmt.Sprintf("[%s](%s#L%d)", packageLabel(d.File), p.linkTo(d.File), line)
+			index.add(match[1], d.Name, link)
+		}
+	}
+	return nil
 }
 
-func (index faultIndex) addContractCases(file, text string) {
-	test := "TestContract"
-	if strings.HasPrefix(path.Base(file), "renewal") {
-		test = "TestRenewal"
+// packageLabel returns a short name for a file's package, such as "03" or "realredis".
+func packageLabel(file string) string {
+	dir := strings.TrimPrefix(path.Dir(file), "internal/integration/")
+	return chapterDir.ReplaceAllString(dir, "$1")
+}
+
+// addContractCases adds the cases in the lists that each suite refers to.
+func (index faultIndex) addContractCases(r *repo.Repo) error {
+	code, err := source.ReadPackage(r.Path(contractDir))
+	if err != nil {
+		return err
 	}
-	for _, match := range contractCase.FindAllStringSubmatch(text, -1) {
-		ids, name := match[1], match[2]
-		index.add(ids, test, strings.ReplaceAll(name, "_", " "))
+	decls, err := code.Decls()
+	if err != nil {
+		return err
 	}
+	for test, variable := range contractSuites {
+		suite, err := code.Find(variable)
+		if err != nil {
+			return fmt.Errorf("%s: %w", contractDir, err)
+		}
+		for _, list := range decls {
+			if !suite.Mentions(list.Name) {
+				continue
+			}
+			for _, match := range contractCase.FindAllStringSubmatch(list.String(), -1) {
+				ids, name := match[1], match[2]
+				index.add(ids, test, strings.ReplaceAll(name, "_", " "))
+			}
+		}
+	}
+	return nil
 }
 
 // add files a test under every fault ID that occurs in ids.

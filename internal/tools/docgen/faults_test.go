@@ -11,19 +11,32 @@ import (
 
 func TestFaultsListTheirTests(t *testing.T) {
 	g := newTestGenerator(t, source.Files{
-		"01-one/q_test.go": "// Q1, Q2: it counts.\nfunc TestCounts()\n// No ID.\nfunc TestOther()",
-		"02-two/q_test.go": "// It counts. (Q2)\nfunc TestCounts()",
+		"01-one/q_test.go": `package one
 
-		"internal/contract/a.go":       `"A1_reply_lost", "A1_own_key", "A2", "A1_reply_lost"`,
-		"internal/contract/renewal.go": `"A1_Q3_late_reply"`,
+// It counts.
+// Covers Q1, Q2 in docs/faults.md.
+func TestCounts()
+
+// Q3 is only mentioned.
+func TestOther()`,
+		"02-two/q_test.go": "package two\n// Covers Q2 in docs/faults.md.\nfunc TestCounts()",
+
+		"internal/contract/a.go": `package contract
+
+var commonCases = slices.Concat(acquireCases)
+var watchdogCases = slices.Concat(lateCases(1))
+var acquireCases = []string{"A1_reply_lost", "A1_own_key", "A2", "A1_reply_lost"}
+var knownFlaws = []string{"A1_not_a_case"}
+
+func lateCases(int) []string { return []string{"A1_Q3_late_reply"} }`,
 	})
 	p := page{name: "docs/x.md", text: "| Q2 |\n| Q1 |\n| Q3 |\n| Q4 | untested\n| A1 |\n"}
 
 	got, err := g.faults(p, []string{"Q"})
 	require.NoError(t, err)
 	assert.Equal(t, []string{
-		"- **Q2**: `TestCounts` ([01](../01-one/q_test.go#L2), [02](../02-two/q_test.go#L2))",
-		"- **Q1**: `TestCounts` ([01](../01-one/q_test.go#L2))",
+		"- **Q2**: `TestCounts` ([01](../01-one/q_test.go#L5), [02](../02-two/q_test.go#L3))",
+		"- **Q1**: `TestCounts` ([01](../01-one/q_test.go#L5))",
 		"- **Q3**: `TestRenewal` (late reply)",
 	}, source.Lines(got))
 

@@ -30,10 +30,23 @@ type Decl struct {
 // String returns the declaration without its doc comment.
 func (d Decl) String() string { return d.FileText[d.Start:d.End] }
 
+// Doc returns the doc comment, including its slashes.
+func (d Decl) Doc() string { return d.FileText[d.DocStart:d.Start] }
+
 // WithDoc returns the declaration with its doc comment.
 func (d Decl) WithDoc() string {
 	lineStart := strings.LastIndex(d.FileText[:d.DocStart], "\n") + 1
 	return Dedent(d.FileText[lineStart:d.End])
+}
+
+// Mentions reports whether an identifier occurs in the declaration.
+func (d Decl) Mentions(name string) bool {
+	for node := range ast.Preorder(d.Node) {
+		if ident, ok := node.(*ast.Ident); ok && ident.Name == name {
+			return true
+		}
+	}
+	return false
 }
 
 // Replace returns the whole file with text in place of the declaration.
