@@ -22,6 +22,19 @@ func TestUnknownCommandPrintsUsage(t *testing.T) {
 	require.ErrorContains(t, run([]string{"bake"}), "unknown command \"bake\"\n\nusage:")
 }
 
+func TestUsageFitsATerminal(t *testing.T) {
+	assert.Empty(t, term.TooWide(usage()))
+}
+
+func TestWrongChapterSuggestsACommand(t *testing.T) {
+	t.Chdir(repotest.New(t, nil).Root)
+	assert.EqualError(t, run([]string{"break"}), "name one chapter. For example: make break CH=03")
+	assert.EqualError(t, run([]string{"diff", "7"}),
+		`no chapter "7"; choose from 01, 02. For example: make diff CH=03`)
+	assert.EqualError(t, run([]string{"diff", "1"}),
+		"chapter 01 has no previous lock. Try: make diff CH=02")
+}
+
 func TestBreakitIsAnAliasOfMutate(t *testing.T) {
 	require.ErrorContains(t, run([]string{"breakit", "03", "0"}), "make mutate CH=03 N=1")
 }
@@ -36,10 +49,11 @@ func TestWithoutAClone(t *testing.T) {
 	root := repotest.Real(t).Root
 	t.Chdir(t.TempDir())
 
-	_, err := openRepo("break")
-	require.ErrorContains(t, err, "go run ./internal/gen copy")
+	require.ErrorContains(t, run([]string{"break", "03"}), "go run ./internal/gen copy")
 
-	r, err := openRepo("lift")
+	lift, err := findCommand("lift")
+	require.NoError(t, err)
+	r, err := lift.openRepo()
 	require.NoError(t, err)
 	assert.Equal(t, root, r.Root)
 }

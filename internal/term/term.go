@@ -2,6 +2,7 @@
 package term
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -45,6 +46,15 @@ func TooWide(text string) string {
 
 // IsTerminal reports whether f is a terminal.
 func IsTerminal(f *os.File) bool { return xterm.IsTerminal(int(f.Fd())) }
+
+// Progress shows a status line on standard error, if that is a terminal, until erase is called.
+func Progress(status string) (erase func()) {
+	if !IsTerminal(os.Stderr) {
+		return func() {}
+	}
+	fmt.Fprint(os.Stderr, status)
+	return func() { fmt.Fprint(os.Stderr, "\r\x1b[K") }
+}
 
 // Pen styles text with ANSI escape codes, or leaves it unchanged.
 type Pen bool

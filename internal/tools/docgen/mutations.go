@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/term"
-	"example.com/redislock/internal/tools/experiment"
+	"example.com/redislock/internal/tools/mutation"
 	"example.com/redislock/internal/tools/source"
 )
 
@@ -16,7 +16,7 @@ func (g *generator) mutations(p page, args []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	mutations, err := experiment.Mutations(g.repo, ch)
+	mutations, err := mutation.List(g.repo, ch)
 	if err != nil {
 		return "", err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/tools/gotest"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/source"
 )
@@ -20,7 +21,7 @@ func (g *generator) recordsOf(test string) ([]sim.Record, error) {
 	dir, runFlag := aroundDir, "-run=^Test"
 	for _, ch := range g.repo.Chapters {
 		if tests := ch.ScenarioTests(); slices.Contains(tests, test) {
-			dir, runFlag = ch.Dir, repo.RunFlag(tests...)
+			dir, runFlag = ch.Dir, gotest.RunFlag(tests...)
 		}
 	}
 	if _, ran := g.records[dir]; !ran {
@@ -55,12 +56,12 @@ func record(r *repo.Repo, dir, runFlag string) ([]sim.Record, error) {
 	defer os.RemoveAll(tmp)
 
 	env := append(os.Environ(), "REDISLOCK_RECORD="+tmp)
-	output, status, err := r.Exec(env, "go", "test", "-vet=off", "-count=1", runFlag, "./"+dir)
+	result, err := gotest.Run(r, env, "-vet=off", "-count=1", runFlag, "./"+dir)
 	if err != nil {
 		return nil, err
 	}
-	if status != 0 {
-		return nil, fmt.Errorf("the scenarios of %s fail:\n%s", dir, output)
+	if !result.Passed {
+		return nil, fmt.Errorf("the scenarios of %s fail:\n%s", dir, result.Output)
 	}
 
 	files, err := source.ReadTree(tmp, ".json")

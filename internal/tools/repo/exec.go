@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -29,13 +28,4 @@ func CleanEnv() []string {
 		name, _, _ := strings.Cut(variable, "=")
 		return strings.HasPrefix(name, "REDISLOCK_") || slices.Contains(setByMake, name)
 	})
-}
-
-// RunFlag returns the go test flag that selects exactly the named tests and subtests.
-func RunFlag(tests ...string) string {
-	var patterns []string
-	for _, test := range tests {
-		patterns = append(patterns, strings.ReplaceAll(regexp.QuoteMeta(test), "/", "$/^"))
-	}
-	return "-run=^" + strings.Join(patterns, "$|^") + "$"
 }

@@ -46,10 +46,6 @@ package six
 	assert.Equal(t, []string{"quorum.go", "broadcast.go"}, ch.FixFiles())
 }
 
-func TestRunFlag(t *testing.T) {
-	assert.Equal(t, `-run=^TestA$|^TestB$/^1\.5s$`, repo.RunFlag("TestA", "TestB/1.5s"))
-}
-
 func TestCopy(t *testing.T) {
 	r := repotest.New(t, nil)
 	t.Chdir(t.TempDir())

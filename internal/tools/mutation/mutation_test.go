@@ -1,7 +1,6 @@
-package experiment
+package mutation
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -54,10 +53,10 @@ func TestApplyErrors(t *testing.T) {
 	}
 }
 
-func TestReadMutations(t *testing.T) {
+func TestList(t *testing.T) {
 	const valid = "# comment\nin New\n- 1\n+ 2\nfails TestA TestB/c\neffect It\n  fails.\n \n"
 	r := repotest.New(t, source.Files{mutationsFile: valid})
-	got, err := Mutations(r, r.Chapters[0])
+	got, err := List(r, r.Chapters[0])
 	require.NoError(t, err)
 	assert.Equal(t, []Mutation{{
 		Decl: "New", Old: []string{"1"}, New: []string{"2"},
@@ -71,7 +70,7 @@ func TestReadMutations(t *testing.T) {
 		"  in New\n":       "line 1: an entry cannot start with an indented line",
 	} {
 		r := repotest.New(t, source.Files{mutationsFile: text})
-		_, err := Mutations(r, r.Chapters[0])
+		_, err := List(r, r.Chapters[0])
 		assert.ErrorContains(t, err, want)
 	}
 }
@@ -80,7 +79,7 @@ func TestReadMutations(t *testing.T) {
 func TestEveryListedMutationApplies(t *testing.T) {
 	r := repotest.Real(t)
 	for _, ch := range r.Chapters {
-		mutations, err := Mutations(r, ch)
+		mutations, err := List(r, ch)
 		require.NoError(t, err)
 		assert.GreaterOrEqual(t, len(mutations), 3, ch.Dir)
 		for i, m := range mutations {
@@ -88,34 +87,4 @@ func TestEveryListedMutationApplies(t *testing.T) {
 			assert.NoError(t, err, "%s, mutation %d", ch.Dir, i+1)
 		}
 	}
-}
-
-func TestRunMutations(t *testing.T) {
-	mutateTwo := func(body, test string) string {
-		return "in Two\n- return 2\n+ " + body + "\nfails " + test + "\neffect Two is wrong.\n\n"
-	}
-	r := compilableRepo(t, source.Files{
-		mutationsFile: mutateTwo("return 3", "TestTwo") +
-			mutateTwo("return 1 + 1", "TestTwo") +
-			mutateTwo("return 3", "TestMissing") +
-			mutateTwo("return three", "TestTwo") +
-			mutateTwo("panic(2)", "TestTwo"),
-	})
-	var out strings.Builder
-	p := &printer{Writer: &out}
-
-	err := runMutations(r, nil, p)
-	assert.Equal(t, "chapter 01, mutation 1 (Two) is caught by\n  TestTwo\n", out.String())
-	assert.ErrorContains(t, err, "mutation 2 (Two): not caught")
-	assert.ErrorContains(t, err, "mutation 3 (Two): not caught")
-	assert.ErrorContains(t, err, "mutation 4 (Two): the mutated lock does not compile")
-	assert.ErrorContains(t, err, "mutation 5 (Two): the tests panic")
-
-	require.NoError(t, runMutations(r, []string{"1", "1"}, p))
-	assert.Regexp(t, `(?s)\+func Two\(\) int { return 3 }.*FAIL: TestTwo.*Two is wrong`, out.String())
-	assert.ErrorContains(t, runMutations(r, []string{"1", "6"}, p), "has mutations 1 to 5")
-
-	code := r.Chapters[0].Code
-	code["lock.go"] = strings.Replace(code["lock.go"], "return 2", "return 22", 1)
-	assert.ErrorContains(t, runMutations(r, nil, p), "fails even without a mutation")
 }

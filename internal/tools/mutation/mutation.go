@@ -1,4 +1,8 @@
-package experiment
+// Package mutation implements make mutate. It puts deliberate bugs into a chapter's lock and checks
+// that the chapter's tests catch them.
+//
+// It never changes the chapter's files: a mutated lock is compiled with go test -overlay.
+package mutation
 
 import (
 	"fmt"
@@ -34,8 +38,8 @@ type Mutant struct {
 	Diff string // the changed lines, with a little context
 }
 
-// Mutations reads a chapter's list of mutations.
-func Mutations(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
+// List reads a chapter's mutations.
+func List(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
 	required := []string{"in", "-", "fails", "effect"}
 	entries, err := readEntries(r, ch.Dir+"/testdata/mutations.txt", required, []string{"+"})
 	if err != nil {

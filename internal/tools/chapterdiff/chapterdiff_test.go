@@ -1,4 +1,4 @@
-package experiment
+package chapterdiff
 
 import (
 	"strings"
@@ -15,7 +15,7 @@ import (
 
 func diffOf(t *testing.T, r *repo.Repo, ch repo.Chapter) string {
 	var out strings.Builder
-	require.NoError(t, showDiff(r, ch, &printer{Writer: &out}))
+	require.NoError(t, Show(r, ch, &out, term.NoColour))
 	return out.String()
 }
 

@@ -1,7 +1,9 @@
-package experiment
+// Package chapterdiff implements make diff: it shows what a chapter changes in the lock.
+package chapterdiff
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -11,9 +13,9 @@ import (
 	"example.com/redislock/internal/tools/textdiff"
 )
 
-// showDiff prints what a chapter changes in the lock that it builds on, starting with the files
+// Show prints what a chapter changes in the lock that it builds on, starting with the files
 // that contain its fix. Other new files are only listed, because they read better in an editor.
-func showDiff(r *repo.Repo, ch repo.Chapter, p *printer) error {
+func Show(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.Pen) error {
 	if ch.Number == r.Chapters[0].Number {
 		return fmt.Errorf("chapter %s has no previous lock. Try: make diff CH=02", ch.Number)
 	}
@@ -44,12 +46,12 @@ func showDiff(r *repo.Repo, ch repo.Chapter, p *printer) error {
 		case pair.before.Text == pair.after.Text:
 			unchanged = append(unchanged, pair.name)
 		default:
-			p.printDiff(textdiff.Unified(pair.before, pair.after))
+			textdiff.Render(out, textdiff.Unified(pair.before, pair.after), pen)
 		}
 	}
-	p.printFileList("New, not shown", added)
-	p.printFileList("Removed", removed)
-	p.printFileList("Unchanged", unchanged)
+	printFileList(out, pen, "New, not shown", added)
+	printFileList(out, pen, "Removed", removed)
+	printFileList(out, pen, "Unchanged", unchanged)
 	return nil
 }
 
@@ -64,9 +66,9 @@ func readingOrder(name string, fix []string) int {
 	return len(fix)
 }
 
-func (p *printer) printFileList(title string, names []string) {
+func printFileList(out io.Writer, pen term.Pen, title string, names []string) {
 	if len(names) > 0 {
-		p.printf("\n%s\n%s", p.Bold(title), term.Wrap(strings.Join(names, ", "), "  "))
+		fmt.Fprintf(out, "\n%s\n%s", pen.Bold(title), term.Wrap(strings.Join(names, ", "), "  "))
 	}
 }
 

@@ -1,4 +1,4 @@
-package experiment
+package runscenarios
 
 import (
 	"fmt"
@@ -25,11 +25,10 @@ func TestTourPrintsRecordedTimelines(t *testing.T) {
 	}
 	r := repotest.Real(t)
 	var out strings.Builder
-	p := &printer{Writer: &out}
-	require.NoError(t, showTour(r, []string{"2", "01"}, p))
+	require.NoError(t, Tour(r, []string{"2", "01"}, &out))
 	want := recordedTimelines(t, r, r.Chapters[1]) + recordedTimelines(t, r, r.Chapters[0])
 	assert.Equal(t, want, out.String())
-	assert.ErrorIs(t, showTour(r, []string{"9"}, p), ErrReported)
+	assert.ErrorIs(t, Tour(r, []string{"9"}, &out), ErrReported)
 }
 
 func TestRecordedTimelinesCoverEveryScenario(t *testing.T) {

@@ -3,7 +3,7 @@
 #
 # Prints the recorded timelines of the given chapters, or of all. It is a shell script so that
 # "make tour" starts without compiling anything.
-cd "$(dirname "$0")/../.." || exit
+cd "$(dirname "$0")/../../.." || exit
 
 # style CODE prints a sed command that gives a line an ANSI style.
 style() {

@@ -1,0 +1,175 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+
+	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/chapterdiff"
+	"example.com/redislock/internal/tools/copylock"
+	"example.com/redislock/internal/tools/doccheck"
+	"example.com/redislock/internal/tools/docgen"
+	"example.com/redislock/internal/tools/exercise"
+	"example.com/redislock/internal/tools/mutation"
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/runscenarios"
+)
+
+type command struct {
+	name     string
+	args     string
+	summary  string
+	openRepo func() (*repo.Repo, error)
+	run      func(r *repo.Repo, args []string) error
+}
+
+var commands = []command{
+	{"pages", "[PAGE...]", "rewrite the generated blocks (the default)", checkout, updatePages},
+	{"-check", "[PAGE...]", "report outdated blocks and broken references", checkout, checkPages},
+	{"tour", "[NN...]", "print the chapters' recorded timelines", anySource, showTour},
+	{"story", "NN", "run a chapter's scenarios and print the timelines", checkout, runScenarios},
+	{"break", "NN", "run a chapter's scenarios with the previous lock", checkout, runPreviousLock},
+	{"diff", "NN", "show what a chapter changes in the lock", checkout, showDiff},
+	{"explore", "", "find each lock's shortest unsafe interleaving", checkout, explore},
+	{"mutate", "[NN [N]]", "check that tests catch mutations (alias: breakit)", checkout, mutate},
+	{"exercise", "NN", "create a file with functions for you to write", checkoutOrCopy, startExercise},
+	{"try", "NN", "test your solution to an exercise", checkout, trySolution},
+	{"solution", "NN", "compare your solution with the reference", checkout, compareSolution},
+	{"exercises", "[NN]", "check the exercises themselves", checkout, checkExercises},
+	{"copy", "", "copy the repository out of Go's module cache", anySource, copyRepo},
+	{"lift", "NN DEST [PKG [WITH]]", "copy a lock into another module", anySource, copyLock},
+}
+
+func updatePages(r *repo.Repo, pages []string) error {
+	return docgen.Update(r, pages, os.Stdout)
+}
+
+func checkPages(r *repo.Repo, pages []string) error {
+	return errors.Join(docgen.Check(r, pages, os.Stdout), doccheck.Check(r.Root, pages...))
+}
+
+func showTour(r *repo.Repo, chapters []string) error {
+	return runscenarios.Tour(r, chapters, os.Stdout)
+}
+
+func runScenarios(r *repo.Repo, args []string) error {
+	ch, err := oneChapter(r, args, "make 03")
+	if err != nil {
+		return err
+	}
+	return runscenarios.WithOwnLock(r, ch, os.Stdout, term.Stdout)
+}
+
+func runPreviousLock(r *repo.Repo, args []string) error {
+	ch, err := oneChapter(r, args, "make break CH=03")
+	if err != nil {
+		return err
+	}
+	return runscenarios.WithPreviousLock(r, ch, os.Stdout, term.Stdout)
+}
+
+func showDiff(r *repo.Repo, args []string) error {
+	ch, err := oneChapter(r, args, "make diff CH=03")
+	if err != nil {
+		return err
+	}
+	return chapterdiff.Show(r, ch, os.Stdout, term.Stdout)
+}
+
+func explore(r *repo.Repo, _ []string) error {
+	return runscenarios.Explore(r, os.Stdout, term.Stdout)
+}
+
+// mutate checks the mutations of all chapters or of one, or shows a single mutation in detail.
+func mutate(r *repo.Repo, args []string) error {
+	if len(args) == 0 {
+		return checkMutations(r, r.Chapters...)
+	}
+	ch, err := oneChapter(r, args[:1], "make mutate CH=03")
+	if err != nil {
+		return err
+	}
+	if len(args) == 1 {
+		return checkMutations(r, ch)
+	}
+	n, _ := strconv.Atoi(args[1]) // Show rejects 0 and names the valid numbers.
+	return mutation.Show(r, ch, n, os.Stdout, term.Stdout)
+}
+
+func checkMutations(r *repo.Repo, chapters ...repo.Chapter) error {
+	var errs []error
+	for _, ch := range chapters {
+		errs = append(errs, mutation.Check(r, ch, os.Stdout))
+	}
+	return errors.Join(errs...)
+}
+
+func startExercise(r *repo.Repo, args []string) error {
+	e, err := oneExercise(r, args, "make exercise CH=03")
+	if err != nil {
+		return err
+	}
+	return e.Start(os.Stdout, forced())
+}
+
+func trySolution(r *repo.Repo, args []string) error {
+	e, err := oneExercise(r, args, "make try CH=03")
+	if err != nil {
+		return err
+	}
+	return e.Try(os.Stdout, term.Stdout)
+}
+
+func compareSolution(r *repo.Repo, args []string) error {
+	e, err := oneExercise(r, args, "make solution CH=03")
+	if err != nil {
+		return err
+	}
+	return e.Compare(os.Stdout, term.Stdout)
+}
+
+func checkExercises(r *repo.Repo, chapters []string) error {
+	return exercise.CheckJudges(r, chapters, os.Stdout)
+}
+
+func copyRepo(r *repo.Repo, _ []string) error {
+	_, err := copyAndAnnounce(r)
+	return err
+}
+
+func copyLock(r *repo.Repo, args []string) error {
+	var padded [4]string // omitted arguments are empty, as when make passes them
+	copy(padded[:], args)
+	return copylock.Run(r, copylock.Options{
+		Lock:    padded[0],
+		Dest:    padded[1],
+		Package: padded[2],
+		With:    padded[3],
+		Force:   forced(),
+	}, os.Stdout)
+}
+
+// forced reports whether make was given FORCE=1, which allows a command to replace files.
+func forced() bool { return os.Getenv("FORCE") == "1" }
+
+// oneChapter returns the single chapter that args names. Its errors suggest the example command.
+func oneChapter(r *repo.Repo, args []string, example string) (repo.Chapter, error) {
+	if len(args) != 1 {
+		return repo.Chapter{}, errors.New("name one chapter. For example: " + example)
+	}
+	ch, err := r.Chapter(args[0])
+	if err != nil {
+		return repo.Chapter{}, fmt.Errorf("%w. For example: %s", err, example)
+	}
+	return ch, nil
+}
+
+func oneExercise(r *repo.Repo, args []string, example string) (*exercise.Exercise, error) {
+	ch, err := oneChapter(r, args, example)
+	if err != nil {
+		return nil, err
+	}
+	return exercise.Load(r, ch.Number)
+}

@@ -1,0 +1,81 @@
+package mutation
+
+import (
+	"maps"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/repo/repotest"
+	"example.com/redislock/internal/tools/source"
+)
+
+// compilableRepo returns a module with one tiny chapter whose tests really run.
+func compilableRepo(t *testing.T, extra source.Files) *repo.Repo {
+	t.Helper()
+	if os.Getenv("REDISLOCK_LONG") == "" {
+		t.Skip("builds several test binaries; set REDISLOCK_LONG=1")
+	}
+	files := source.Files{
+		"go.mod": "module example.com/tiny\n\ngo 1.26\n",
+		"01-one/lock.go": `// Package one counts.
+package one
+
+import "errors"
+
+func One() (int, error) { return 1, errors.ErrUnsupported }
+
+func Two() int { return 2 }
+`,
+		"01-one/a_test.go": `package one
+
+import "testing"
+
+func TestOne(t *testing.T) { if n, err := One(); n != 1 || err == nil { t.Fatal(n) } }
+
+func TestTwo(t *testing.T) { if Two() != 2 { t.Fatal(Two()) } }
+`,
+	}
+	maps.Copy(files, extra)
+	return repotest.Load(t, repotest.Dir(t, files))
+}
+
+func TestCheckAndShow(t *testing.T) {
+	mutateTwo := func(body, test string) string {
+		return "in Two\n- return 2\n+ " + body + "\nfails " + test + "\neffect Two is wrong.\n\n"
+	}
+	r := compilableRepo(t, source.Files{
+		mutationsFile: mutateTwo("return 3", "TestTwo") +
+			mutateTwo("return 1 + 1", "TestTwo") +
+			mutateTwo("return 3", "TestMissing") +
+			mutateTwo("return three", "TestTwo") +
+			mutateTwo("panic(2)", "TestTwo"),
+	})
+	var out strings.Builder
+	ch := r.Chapters[0]
+
+	err := Check(r, ch, &out)
+	assert.Equal(t, "chapter 01, mutation 1 (Two) is caught by\n  TestTwo\n", out.String())
+	assert.ErrorContains(t, err, "mutation 2 (Two): not caught")
+	assert.ErrorContains(t, err, "mutation 3 (Two): not caught")
+	assert.ErrorContains(t, err, "mutation 4 (Two): the mutated lock does not compile")
+	assert.ErrorContains(t, err, "mutation 5 (Two): the tests panic")
+
+	require.NoError(t, Show(r, ch, 1, &out, term.NoColour))
+	assert.Regexp(t, `(?s)\+func Two\(\) int { return 3 }.*FAIL: TestTwo.*Two is wrong`, out.String())
+	assert.ErrorContains(t, Show(r, ch, 6, &out, term.NoColour), "has mutations 1 to 5")
+
+	ch.Code["lock.go"] = strings.Replace(ch.Code["lock.go"], "return 2", "return 22", 1)
+	assert.ErrorContains(t, Check(r, ch, &out), "fails even without a mutation")
+}
+
+func TestGoCommandErrorIsNotATestFailure(t *testing.T) {
+	r := repotest.New(t, source.Files{"go.mod": "module x\n\nno such directive\n"})
+	_, err := testWith(r, r.Chapters[0], r.Chapters[0].Code, "-run=Test")
+	assert.ErrorContains(t, err, "go test did not start:\ngo: errors parsing go.mod")
+}

@@ -1,0 +1,120 @@
+// Package runscenarios implements the reader's commands that print timelines: make tour, make 03,
+// make break and make explore. Except for the tour, they run the chapters' tests.
+package runscenarios
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+
+	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gotest"
+	"example.com/redislock/internal/tools/repo"
+)
+
+// ErrReported means that a command failed and has already printed why.
+var ErrReported = errors.New("failed")
+
+// Tour prints the recorded timelines of the given chapters, or of all.
+func Tour(r *repo.Repo, chapters []string, out io.Writer) error {
+	const script = "internal/tools/runscenarios/tour.sh"
+	cmd := exec.Command("sh", append([]string{script}, chapters...)...)
+	cmd.Dir = r.Root
+	cmd.Stdin = os.Stdin
+	cmd.Stdout = out
+	cmd.Stderr = os.Stderr
+	err := cmd.Run()
+	if _, failed := errors.AsType[*exec.ExitError](err); failed {
+		return ErrReported
+	}
+	return err
+}
+
+// WithOwnLock checks that a chapter's scenarios match their recorded timelines, and prints those.
+func WithOwnLock(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.Pen) error {
+	_, err := runPassingTests(r, out, pen, gotest.RunFlag(ch.ScenarioTests()...), "./"+ch.Dir)
+	if err != nil {
+		return err
+	}
+	return Tour(r, []string{ch.Number}, out)
+}
+
+// WithPreviousLock runs the scenarios that a chapter fixes against the previous chapter's lock.
+// It succeeds only if they fail.
+func WithPreviousLock(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.Pen) error {
+	var fixed []string
+	for _, s := range ch.Scenarios {
+		if !s.Limit {
+			fixed = append(fixed, strings.TrimPrefix(s.Test, "Test"))
+		}
+	}
+	lockFlag := "-lock=" + ch.Previous
+	runFlag := "-run=Test(" + strings.Join(fixed, "|") + ")$" // short, because the reader sees it
+	command := fmt.Sprintf("$ go test -C %s %s \\\n    '%s'", ch.Dir, lockFlag, runFlag)
+	fmt.Fprintln(out, pen.Bold(command))
+
+	result, err := gotest.Run(r, testEnv(pen), "-C", ch.Dir, lockFlag, runFlag)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(out, result.Output)
+	switch {
+	case result.Passed:
+		return fmt.Errorf("lock %s unexpectedly passes chapter %s's tests", ch.Previous, ch.Number)
+	case len(result.FailedTests()) == 0:
+		return errors.New("the tests did not run")
+	case result.Panicked():
+		return errors.New("the tests panicked")
+	}
+	summary := fmt.Sprintf("As expected, lock %s fails chapter %s's tests at the steps marked >>.",
+		ch.Previous, ch.Number)
+	fmt.Fprint(out, pen.Bold(term.Wrap(summary, "")))
+	return nil
+}
+
+// Explore prints the shortest unsafe interleaving that the model checker finds for each lock. It
+// runs the chapters' integration tests that have "Explore" in their names.
+func Explore(r *repo.Repo, out io.Writer, pen term.Pen) error {
+	output, err := runPassingTests(r, out, pen,
+		"-count=1", "-v", "-run=Explore", "./internal/integration/0...")
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(out, stripTestStatus(output))
+	return nil
+}
+
+// runPassingTests runs go test and returns its output. If a test fails, it prints the output.
+func runPassingTests(r *repo.Repo, out io.Writer, pen term.Pen, args ...string) (string, error) {
+	erase := term.Progress("compiling and running the tests ...")
+	result, err := gotest.Run(r, testEnv(pen), append([]string{"-vet=off"}, args...)...)
+	erase()
+	if err != nil {
+		return "", err
+	}
+	if !result.Passed {
+		fmt.Fprint(out, result.Output)
+		return "", ErrReported
+	}
+	return result.Output, nil
+}
+
+// testEnv returns the environment for tests whose output is captured and then printed with pen.
+func testEnv(pen term.Pen) []string {
+	if pen == term.Colour {
+		return append(os.Environ(), "REDISLOCK_COLOUR=1")
+	}
+	return os.Environ()
+}
+
+var statusLine = regexp.MustCompile(
+	`(?m)^(=== | *--- (PASS|SKIP): |PASS$|ok  |testing: warning|    \w+\.go:\d+: ).*\n?`)
+
+// stripTestStatus keeps only what passing tests printed themselves.
+func stripTestStatus(output string) string {
+	return strings.TrimSpace(statusLine.ReplaceAllString(output, ""))
+}
