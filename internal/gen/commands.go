@@ -75,7 +75,14 @@ func showDiff(r *repo.Repo, args []string) error {
 	if err != nil {
 		return err
 	}
-	return chapterdiff.Show(r, ch, os.Stdout, term.Stdout)
+	if ch.Dir == r.Chapters[0].Dir {
+		return fmt.Errorf("chapter %s has no previous lock. Try: make diff CH=02", ch.Number)
+	}
+	d, ok := repo.DerivationOf(ch.Dir)
+	if !ok {
+		return fmt.Errorf("add %s to internal/tools/repo/lineage.go", ch.Dir)
+	}
+	return chapterdiff.Show(r, d, os.Stdout, term.Stdout)
 }
 
 func explore(r *repo.Repo, _ []string) error {

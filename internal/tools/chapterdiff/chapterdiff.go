@@ -15,31 +15,31 @@ import (
 
 // Show prints what a chapter changes in the lock that it builds on, starting with the files
 // that contain its fix. Other new files are only listed, because they read better in an editor.
-func Show(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.Pen) error {
-	if ch.Number == r.Chapters[0].Number {
-		return fmt.Errorf("chapter %s has no previous lock. Try: make diff CH=02", ch.Number)
-	}
-	base, err := r.Chapter(ch.Base())
+func Show(r *repo.Repo, d repo.Derivation, out io.Writer, pen term.Pen) error {
+	base, err := source.ReadPackage(r.Path(d.Base))
 	if err != nil {
 		return err
 	}
-	old, err := rearrange(base.Code, ch.Code)
+	code, err := source.ReadPackage(r.Path(d.Dir))
 	if err != nil {
 		return err
 	}
-	fix := ch.FixFiles()
-	pairs := pairFiles(base.Dir, ch.Dir, old, ch.Code)
+	rearranged, err := rearrange(base, code)
+	if err != nil {
+		return err
+	}
+	pairs := pairFiles(d.Base, d.Dir, rearranged, code)
 	slices.SortStableFunc(pairs, func(a, b filePair) int {
-		return readingOrder(a.name, fix) - readingOrder(b.name, fix)
+		return readingOrder(a.name, d.Fix) - readingOrder(b.name, d.Fix)
 	})
 
 	var added, removed, unchanged []string
 	for _, pair := range pairs {
-		if base.Code[pair.name] == "" && pair.before.Text != "" {
-			pair.before.Name = base.Dir + " (from other files)"
+		if base[pair.name] == "" && pair.before.Text != "" {
+			pair.before.Name = d.Base + " (from other files)"
 		}
 		switch {
-		case pair.before.Text == "" && !slices.Contains(fix, pair.name):
+		case pair.before.Text == "" && !slices.Contains(d.Fix, pair.name):
 			added = append(added, pair.name)
 		case pair.after.Text == "":
 			removed = append(removed, pair.name)

@@ -13,9 +13,9 @@ import (
 	"example.com/redislock/internal/tools/source"
 )
 
-func diffOf(t *testing.T, r *repo.Repo, ch repo.Chapter) string {
+func diffOf(t *testing.T, r *repo.Repo, d repo.Derivation) string {
 	var out strings.Builder
-	require.NoError(t, Show(r, ch, &out, term.NoColour))
+	require.NoError(t, Show(r, d, &out, term.NoColour))
 	return out.String()
 }
 
@@ -29,28 +29,26 @@ func TestDiffHidesMovesAndThePackageName(t *testing.T) {
 	assert.Equal(t, "--- 01-one (from other files)\n+++ 02-two/other.go\n"+
 		"@@ -1,4 +1,4 @@\n package two\n \n-// Before.\n+// After.\n func moved() {}\n"+
 		"\nNew, not shown\n  new.go\n\nRemoved\n  old.go\n\nUnchanged\n  lock.go\n",
-		diffOf(t, r, r.Chapters[1]))
+		diffOf(t, r, repo.Derivation{Dir: "02-two", Base: "01-one"}))
 }
 
-func TestDiffFollowsThePackageComment(t *testing.T) {
+func TestDiffComparesWithTheBaseAndStartsWithTheFix(t *testing.T) {
 	r := repotest.New(t, source.Files{
-		"03-three/doc.go":  "// It builds on chapter 01. Start reading at z.go.\npackage three\n",
 		"03-three/lock.go": "package three\n\nfunc New() int { return 3 }\n",
 		"03-three/z.go":    "package three\n\nfunc fix() {}\n",
 	})
-	assert.Regexp(t, `(?s)^--- \(new file\).*\+func fix.*--- 01-one/lock.go`,
-		diffOf(t, r, r.Chapters[2]))
+	d := repo.Derivation{Dir: "03-three", Base: "01-one", Fix: []string{"z.go"}}
+	assert.Regexp(t, `(?s)^--- \(new file\).*\+func fix.*--- 01-one/lock.go`, diffOf(t, r, d))
 }
 
 func TestEveryChaptersDiffStartsWithItsFix(t *testing.T) {
 	r := repotest.Real(t)
-	assert.Equal(t, "04", r.Chapters[5].Base())
-	for _, ch := range r.Chapters[1:] {
-		fix := ch.FixFiles()
-		require.NotEmpty(t, fix, `%s/doc.go must say "Start reading at FILE."`, ch.Dir)
-		assert.Subset(t, ch.Code.Names(), fix)
-		output := diffOf(t, r, ch)
-		assert.Equal(t, "+++ "+ch.Dir+"/"+fix[0], source.Lines(output)[1])
+	for _, d := range repo.Lineage {
+		if len(d.Fix) == 0 {
+			continue
+		}
+		output := diffOf(t, r, d)
+		assert.Equal(t, "+++ "+d.Dir+"/"+d.Fix[0], source.Lines(output)[1])
 		assert.Empty(t, term.TooWide(output))
 	}
 }

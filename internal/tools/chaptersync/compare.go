@@ -9,13 +9,14 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/textdiff"
 )
 
-// A filePair is a file that exists in both locks of a pair.
+// A filePair is a file that exists in a lock and in the lock that it builds on.
 type filePair struct {
-	pair
-	name string
+	base, derived string // the locks' directories
+	name          string
 }
 
 // heading returns the line that records that the two files differ.
@@ -31,8 +32,8 @@ func (f filePair) declHeading(decl string) string {
 // commonFiles lists the files to compare. Tests and package comments are each chapter's own.
 func commonFiles() ([]filePair, error) {
 	files := slices.Clone(twins)
-	for _, p := range pairs {
-		paths, err := filepath.Glob(filepath.Join(p.base, "*.go"))
+	for _, d := range repo.Lineage {
+		paths, err := filepath.Glob(filepath.Join(d.Base, "*.go"))
 		if err != nil {
 			return nil, err
 		}
@@ -41,8 +42,8 @@ func commonFiles() ([]filePair, error) {
 			if name == "doc.go" || strings.HasSuffix(name, "_test.go") {
 				continue
 			}
-			if _, err := os.Stat(filepath.Join(p.derived, name)); err == nil {
-				files = append(files, filePair{p, name})
+			if _, err := os.Stat(filepath.Join(d.Dir, name)); err == nil {
+				files = append(files, filePair{base: d.Base, derived: d.Dir, name: name})
 			}
 		}
 	}

@@ -13,27 +13,16 @@ import (
 	"path/filepath"
 	"strings"
 
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/source"
 	"example.com/redislock/internal/tools/textdiff"
 )
 
 // differencesFile records how each lock is meant to differ from the one that it builds on.
 const differencesFile = "internal/tools/chaptersync/differences.txt"
 
-// A pair is a lock and the lock that it builds on.
-type pair struct{ base, derived string }
-
-var pairs = []pair{
-	{"01-naive-setnx", "02-set-nx-px"},
-	{"02-set-nx-px", "03-safe-release"},
-	{"03-safe-release", "04-watchdog"},
-	{"04-watchdog", "04-watchdog/fair"},
-	{"04-watchdog", "05-reentrant"},
-	{"04-watchdog", "06-redlock"},
-	{"06-redlock", "07-failover-demo"},
-}
-
-// twins are shared files in locks that do not build on each other.
-var twins = []filePair{{pair{"04-watchdog/fair", "07-failover-demo"}, "slot.go"}}
+// twins are shared files in locks that do not build on each other (see repo.Lineage).
+var twins = []filePair{{base: "04-watchdog/fair", derived: "07-failover-demo", name: "slot.go"}}
 
 func main() {
 	from := flag.String("from", "", "copy shared code from this `chapter`, such as 04 or fair")
@@ -47,7 +36,7 @@ func main() {
 
 // run works in the current directory, which must be the root of the repository.
 func run(from string, accept bool) error {
-	recorded, err := readText(differencesFile)
+	recorded, err := source.ReadText(differencesFile)
 	if err != nil {
 		return err
 	}
@@ -85,8 +74,8 @@ func run(from string, accept bool) error {
 
 // findChapter returns the directory of a chapter such as "04" or "fair".
 func findChapter(name string) (string, error) {
-	for _, p := range pairs {
-		for _, dir := range []string{p.base, p.derived} {
+	for _, d := range repo.Lineage {
+		for _, dir := range []string{d.Base, d.Dir} {
 			if short, _, _ := strings.Cut(filepath.Base(dir), "-"); short == name {
 				return dir, nil
 			}

@@ -8,10 +8,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/tools/repo/repotest"
 )
 
 func TestChaptersAreInSync(t *testing.T) {
-	t.Chdir("../../..")
+	t.Chdir(repotest.Real(t).Root)
 	if err := run("", false); err != nil {
 		t.Fatal(err)
 	}
@@ -24,10 +26,10 @@ func TestSyncCopiesSharedCode(t *testing.T) {
 	require.ErrorContains(t, run("", false), "EDITED")
 
 	require.NoError(t, run("05", false))
-	assert.Contains(t, read(t, "01-naive-setnx/timeout.go"), "EDITED")
-	assert.NotContains(t, read(t, "01-naive-setnx/timeout.go"), "inFuture")
-	assert.Contains(t, read(t, "07-failover-demo/wait.go"), "const added")
-	assert.Contains(t, read(t, "07-failover-demo/wait.go"), "package failover")
+	assert.Contains(t, repotest.ReadFile(t, "01-naive-setnx/timeout.go"), "EDITED")
+	assert.NotContains(t, repotest.ReadFile(t, "01-naive-setnx/timeout.go"), "inFuture")
+	assert.Contains(t, repotest.ReadFile(t, "07-failover-demo/wait.go"), "const added")
+	assert.Contains(t, repotest.ReadFile(t, "07-failover-demo/wait.go"), "package failover")
 }
 
 func TestSyncReportsChangeThatItCannotCopy(t *testing.T) {
@@ -35,7 +37,7 @@ func TestSyncReportsChangeThatItCannotCopy(t *testing.T) {
 	edit(t, "05-reentrant/scripts.go", "depth > 1", "depth > 2")
 
 	assert.ErrorContains(t, run("05", false), "depth > 2")
-	assert.NotContains(t, read(t, "04-watchdog/scripts.go"), "depth")
+	assert.NotContains(t, repotest.ReadFile(t, "04-watchdog/scripts.go"), "depth")
 	assert.NoError(t, run("", true))
 	assert.NoError(t, run("", false))
 	assert.ErrorContains(t, run("99", false), "unknown chapter")
@@ -43,7 +45,7 @@ func TestSyncReportsChangeThatItCannotCopy(t *testing.T) {
 
 // chdirToCopy makes the test work on a copy of the locks.
 func chdirToCopy(t *testing.T) {
-	t.Chdir("../../..")
+	t.Chdir(repotest.Real(t).Root)
 	dirs, err := filepath.Glob("[0-9][0-9]-*")
 	require.NoError(t, err)
 	root := t.TempDir()
@@ -53,14 +55,8 @@ func chdirToCopy(t *testing.T) {
 	t.Chdir(root)
 }
 
-func read(t *testing.T, path string) string {
-	text, err := readText(path)
-	require.NoError(t, err)
-	return text
-}
-
 func edit(t *testing.T, path, before, after string) {
-	text := read(t, path)
+	text := repotest.ReadFile(t, path)
 	require.Contains(t, text, before)
 	require.NoError(t, os.WriteFile(path, []byte(strings.Replace(text, before, after, 1)), 0o644))
 }

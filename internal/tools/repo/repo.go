@@ -11,7 +11,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"example.com/redislock/internal/tools/source"
@@ -84,34 +83,4 @@ func (r *Repo) ChapterOf(file string) (Chapter, error) {
 		}
 	}
 	return Chapter{}, errors.New(file + " is not in a chapter")
-}
-
-var (
-	buildsOn     = regexp.MustCompile(`builds on chapter (\d+)`)
-	startReading = regexp.MustCompile(`Start reading at (.*?)\.(?: |$)`)
-	goFileName   = regexp.MustCompile(`\w+\.go`)
-)
-
-// Base returns the number of the chapter whose code this one changes. That is the previous
-// chapter, unless the package comment says "builds on chapter NN".
-func (ch Chapter) Base() string {
-	if match := buildsOn.FindStringSubmatch(ch.doc()); match != nil {
-		return match[1]
-	}
-	return ch.Previous
-}
-
-// FixFiles returns the files that contain the chapter's fix. The package comment names them in a
-// sentence such as "Start reading at scripts.go and lock.go."
-func (ch Chapter) FixFiles() []string {
-	return goFileName.FindAllString(startReading.FindString(ch.doc()), -1)
-}
-
-// doc returns the package comment on one line.
-func (ch Chapter) doc() string {
-	var words []string
-	for _, name := range ch.Code.Names() {
-		words = append(words, strings.Fields(source.PackageDoc(ch.Code[name]))...)
-	}
-	return strings.Join(words, " ")
 }

@@ -15,15 +15,6 @@ func PackageName(text string) string {
 	return file.Name.Name
 }
 
-// PackageDoc returns the text of a Go file's package comment, or "" if it has none.
-func PackageDoc(text string) string {
-	file, err := parseHeader(text)
-	if err != nil {
-		return ""
-	}
-	return file.Doc.Text()
-}
-
 // RenamePackage replaces the name in a Go file's package clause, if it has one.
 func RenamePackage(text, name string) string {
 	file, err := parseHeader(text)
@@ -34,6 +25,5 @@ func RenamePackage(text, name string) string {
 }
 
 func parseHeader(text string) (*ast.File, error) {
-	const mode = parser.PackageClauseOnly | parser.ParseComments
-	return parser.ParseFile(token.NewFileSet(), "", text, mode)
+	return parser.ParseFile(token.NewFileSet(), "", text, parser.PackageClauseOnly)
 }

@@ -5,9 +5,10 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
-	"os"
 	"path/filepath"
 	"strings"
+
+	"example.com/redislock/internal/tools/source"
 )
 
 // A sourceFile is a Go file, split for comparison.
@@ -18,14 +19,9 @@ type sourceFile struct {
 	decls  map[string]string // the text of each declaration and its comment, by name
 }
 
-func readText(path string) (string, error) {
-	data, err := os.ReadFile(path)
-	return strings.ReplaceAll(string(data), "\r\n", "\n"), err
-}
-
 func parseFile(dir, name string) (sourceFile, error) {
 	path := filepath.Join(dir, name)
-	text, err := readText(path)
+	text, err := source.ReadText(path)
 	if err != nil {
 		return sourceFile{}, err
 	}
@@ -37,7 +33,12 @@ func parseFile(dir, name string) (sourceFile, error) {
 	offset := fset.File(parsed.Pos()).Offset
 
 	split := offset(parsed.Name.End())
-	file := sourceFile{path, text[:split], text[split:], make(map[string]string)}
+	file := sourceFile{
+		path:   path,
+		header: text[:split],
+		body:   text[split:],
+		decls:  map[string]string{},
+	}
 	for _, decl := range parsed.Decls {
 		name, doc := nameAndDoc(decl)
 		start := decl.Pos()
