@@ -27,12 +27,14 @@ func TestFeaturedScenarioIsFirstAndLimitsAreLast(t *testing.T) {
 	r := repotest.New(t, source.Files{"01-one/a_test.go": `package one_test
 
 func TestNotAScenario(t *testing.T) {
+	// It does not call story.Run(t, ...).
 }
 
-func TestCrash(t *testing.T) {
-	story.Run(t, story.Scenario{})
+func TestCrash(test *testing.T) {
+	scenario := story.Scenario{Summary: "Neither Featured: true nor Limit: true."}
+	story.Run(test, scenario)
 }
-`})
+`, "01-one/b_test.go": "package one_test\n\nfunc TestHalfWritten("})
 	assert.Equal(t, []string{"TestMutex", "TestCrash", "TestLateDel"}, r.Chapters[0].ScenarioTests())
 }
 

@@ -1,7 +1,8 @@
 package repo
 
 import (
-	"regexp"
+	"go/ast"
+	"go/types"
 	"slices"
 	"strings"
 
@@ -16,12 +17,6 @@ type Scenario struct {
 	Limit bool // the chapter's own lock is unsafe in this scenario too
 }
 
-var (
-	testFunc      = regexp.MustCompile(`(?ms)^func (Test\w+)\(t \*testing\.T\) {\n.*?^}`)
-	featuredField = regexp.MustCompile(`\bFeatured:\s+true`)
-	limitField    = regexp.MustCompile(`\bLimit:\s+true`)
-)
-
 // readScenarios lists a chapter's scenarios with the featured one first and the limits last.
 func (r *Repo) readScenarios(dir string) ([]Scenario, error) {
 	tests, err := source.ReadTests(r.Path(dir))
@@ -30,20 +25,20 @@ func (r *Repo) readScenarios(dir string) ([]Scenario, error) {
 	}
 	var featured, others, limits []Scenario
 	for _, name := range tests.Names() {
-		text := tests[name]
-		for _, match := range testFunc.FindAllStringSubmatch(text, -1) {
-			function := match[0]
-			if !strings.Contains(function, "story.Run(") {
+		// A syntax error hides only that file's scenarios. go test reports it.
+		decls, _ := source.Files{name: tests[name]}.Decls()
+		for _, d := range decls {
+			if !strings.HasPrefix(d.Name, "Test") || !callsStoryRun(d.Node) {
 				continue
 			}
 			s := Scenario{
-				Test:  match[1],
+				Test:  d.Name,
 				File:  dir + "/" + name,
-				Line:  source.LineAt(text, strings.Index(text, function)),
-				Limit: limitField.MatchString(function),
+				Line:  source.LineAt(d.FileText, d.Start),
+				Limit: setsToTrue(d.Node, "Limit"),
 			}
 			switch {
-			case featuredField.MatchString(function):
+			case setsToTrue(d.Node, "Featured"):
 				featured = append(featured, s)
 			case s.Limit:
 				limits = append(limits, s)
@@ -53,6 +48,26 @@ func (r *Repo) readScenarios(dir string) ([]Scenario, error) {
 		}
 	}
 	return slices.Concat(featured, others, limits), nil
+}
+
+func callsStoryRun(test ast.Node) bool {
+	for node := range ast.Preorder(test) {
+		if call, ok := node.(*ast.CallExpr); ok && types.ExprString(call.Fun) == "story.Run" {
+			return true
+		}
+	}
+	return false
+}
+
+// setsToTrue reports whether a struct literal in the test has "field: true".
+func setsToTrue(test ast.Node, field string) bool {
+	for node := range ast.Preorder(test) {
+		pair, ok := node.(*ast.KeyValueExpr)
+		if ok && types.ExprString(pair.Key) == field && types.ExprString(pair.Value) == "true" {
+			return true
+		}
+	}
+	return false
 }
 
 // ScenarioTests returns the test names of the chapter's scenarios.
