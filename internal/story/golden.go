@@ -20,15 +20,13 @@ import (
 // goldenFile holds a package's timelines, so that a change in a lock's behaviour shows up in a
 // diff, and "make tour" can print them without compiling anything.
 //
-// Each scenario has an entry that starts with its "$ go test" command. The rest is optional and
-// written by hand: a title, a "── Limits" heading above the limits, and a "Next steps" footer.
+// Each scenario has an entry that starts with its "$ go test" command. The limits come last, below
+// a heading. The whole file is generated: to rebuild it, delete it and run go test -accept.
 const goldenFile = "testdata/races.txt"
 
-var (
-	endOfEntry  = regexp.MustCompile(`(?m)^\$ go test |^── Limits |^Next steps|\z`)
-	endOfFixes  = regexp.MustCompile(`(?m)^── Limits |^Next steps|\z`)
-	endOfLimits = regexp.MustCompile(`(?m)^Next steps|\z`)
-)
+var limitsHeading = "── Limits " + strings.Repeat("─", 70) + "\n\n"
+
+var endOfEntry = regexp.MustCompile(`(?m)^\$ go test |^── Limits |\z`)
 
 var acceptFlag = flag.Bool("accept", false, "write the current timelines to "+goldenFile)
 
@@ -47,28 +45,41 @@ func checkGolden(t *testing.T, packageDir string, s section) {
 
 	command := fmt.Sprintf("$ go test ./%s -run %s\n", packageDir, s.test)
 	entry := command + "\n" + term.Plain(s.String()) + "\n"
-	start, end := locateEntry(golden, command, s.limit)
 	if !*acceptFlag {
-		assert.Equal(t, golden[start:end], entry,
+		assert.Equal(t, findEntry(golden, command), entry,
 			"%s is out of date. If the change is intended, run: go test ./%s -accept",
 			goldenFile, packageDir)
 		return
 	}
+	updated := withEntry(golden, command, entry, s.limit)
 	require.NoError(t, os.MkdirAll(filepath.Dir(goldenFile), 0o755))
-	require.NoError(t, os.WriteFile(goldenFile, []byte(golden[:start]+entry+golden[end:]), 0o644))
+	require.NoError(t, os.WriteFile(goldenFile, []byte(updated), 0o644))
 }
 
-// locateEntry returns the byte range of the entry that starts with command. For a new entry, it
-// returns an empty range after the other entries of its kind.
-func locateEntry(golden, command string, limit bool) (start, end int) {
-	if start = strings.Index(golden, command); start >= 0 {
-		body := start + len(command)
-		return start, body + endOfEntry.FindStringIndex(golden[body:])[0]
+// findEntry returns the entry that starts with command, or "".
+func findEntry(golden, command string) string {
+	_, rest, found := strings.Cut(golden, command)
+	if !found {
+		return ""
 	}
-	boundary := endOfFixes
+	end := endOfEntry.FindStringIndex(rest)[0]
+	return command + rest[:end]
+}
+
+// withEntry replaces the entry that starts with command. It adds a new entry after the others of
+// its kind.
+func withEntry(golden, command, entry string, limit bool) string {
+	if old := findEntry(golden, command); old != "" {
+		return strings.Replace(golden, old, entry, 1)
+	}
+	fixes, limits, _ := strings.Cut(golden, limitsHeading)
 	if limit {
-		boundary = endOfLimits
+		limits += entry
+	} else {
+		fixes += entry
 	}
-	start = boundary.FindStringIndex(golden)[0]
-	return start, start
+	if limits == "" {
+		return fixes
+	}
+	return fixes + limitsHeading + limits
 }

@@ -2,6 +2,7 @@ package runscenarios
 
 import (
 	"fmt"
+	"io"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -13,35 +14,58 @@ import (
 	"example.com/redislock/internal/term"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
+	"example.com/redislock/internal/tools/source"
 )
 
 func recordedTimelines(t *testing.T, r *repo.Repo, ch repo.Chapter) string {
 	return repotest.ReadFile(t, r.Path(ch.Dir+"/testdata/races.txt"))
 }
 
-func TestTourPrintsRecordedTimelines(t *testing.T) {
+func tour(t *testing.T, r *repo.Repo, chapters ...string) string {
+	t.Helper()
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip("sh is not installed")
 	}
-	r := repotest.Real(t)
 	var out strings.Builder
-	require.NoError(t, Tour(r, []string{"2", "01"}, &out))
-	want := recordedTimelines(t, r, r.Chapters[1]) + recordedTimelines(t, r, r.Chapters[0])
-	assert.Equal(t, want, out.String())
-	assert.ErrorIs(t, Tour(r, []string{"9"}, &out), ErrReported)
+	require.NoError(t, Tour(r, chapters, &out))
+	return out.String()
+}
+
+func TestTourShowsTheTitleTimelinesAndNextSteps(t *testing.T) {
+	r := repotest.Real(t)
+	for i, ch := range r.Chapters {
+		text := tour(t, r, ch.Number)
+		title := source.Lines(text)[1]
+		heading := source.Lines(repotest.ReadFile(t, r.Path(ch.Dir+"/README.md")))[0]
+		assert.Equal(t, heading, "# "+title)
+		assert.Contains(t, text, fmt.Sprintf("chapter %d of %d", i+1, len(r.Chapters)))
+		assert.Contains(t, text, recordedTimelines(t, r, ch))
+		assert.Contains(t, text, "make break CH="+ch.Number)
+		assert.Empty(t, term.TooWide(text))
+
+		if i+1 < len(r.Chapters) {
+			assert.Contains(t, text, "make tour CH="+r.Chapters[i+1].Number)
+		} else {
+			assert.NotContains(t, text, "make tour")
+		}
+	}
+}
+
+func TestTourFollowsItsArguments(t *testing.T) {
+	r := repotest.Real(t)
+	assert.Equal(t, tour(t, r, "02")+tour(t, r, "01"), tour(t, r, "2", "01"))
+	assert.Equal(t, len(r.Chapters), strings.Count(tour(t, r), "Next steps"))
+	assert.ErrorIs(t, Tour(r, []string{"99"}, io.Discard), ErrReported)
 }
 
 func TestRecordedTimelinesCoverEveryScenario(t *testing.T) {
 	r := repotest.Real(t)
-	for i, ch := range r.Chapters {
+	for _, ch := range r.Chapters {
 		text := recordedTimelines(t, r, ch)
-		assert.Contains(t, strings.ToLower(text), fmt.Sprintf("chapter %d of %d", i+1, len(r.Chapters)))
-		assert.Empty(t, term.TooWide(text))
-
-		command := regexp.MustCompile(`(?m)^\$ go test .*` + ch.Dir + ` -run (?:Test)?(\w+)`)
+		command := regexp.MustCompile(`(?m)^\$ go test .*` + ch.Dir + ` -run (\w+)`)
 		var recorded []string
 		for _, match := range command.FindAllStringSubmatch(text, -1) {
-			recorded = append(recorded, "Test"+match[1])
+			recorded = append(recorded, match[1])
 		}
 		require.NotEmpty(t, recorded, ch.Dir)
 		require.ElementsMatch(t, ch.ScenarioTests(), recorded, ch.Dir)

@@ -5,15 +5,56 @@
 # "make tour" starts without compiling anything.
 cd "$(dirname "$0")/../../.." || exit
 
+chapters=
+total=0
+for lock in [0-9][0-9]-*/lock.go; do
+  chapters="$chapters ${lock%%-*}"
+  total=$((total + 1))
+done
+
+# repeat TEXT COUNT
+repeat() {
+  printf "%$2s" '' | sed "s/ /$1/g"
+}
+
+# banner DIR POSITION prints the title of the chapter's page and a progress bar.
+banner() {
+  printf '%s\n' "$(repeat ━ 80)"
+  sed -n '1s/^# //p' "$1/README.md"
+  printf 'chapter %d of %d  %s%s\n\n' "$2" "$total" \
+    "$(repeat ██████ "$2")" "$(repeat ░░░░░░ $((total - $2)))"
+}
+
+# suggest COMMAND DESCRIPTION
+suggest() {
+  printf '  %-30s %s\n' "$1" "$2"
+}
+
+# next_steps DIR POSITION
+next_steps() {
+  number=${1%%-*}
+  echo 'Next steps'
+  suggest "go test ./$1" "run this chapter's tests"
+  if [ "$2" -eq 1 ]; then
+    suggest "make break CH=$number" 'watch an in-process mutex fail them'
+  else
+    suggest "make break CH=$number" "watch lock $(printf %02d $(($2 - 1))) fail them"
+    suggest "make diff CH=$number" 'see the fix as a diff'
+  fi
+  if [ "$2" -lt "$total" ]; then
+    suggest "make tour CH=$(printf %02d $(($2 + 1)))" 'continue with the next chapter'
+  fi
+}
+
 # style CODE prints a sed command that gives a line an ANSI style.
 style() {
   printf 's/.+/\033[%sm&\033[0m/' "$1"
 }
 
-# show FILE prints a file, in colour on a terminal.
-show() {
+# highlight copies its input, in colour on a terminal.
+highlight() {
   if [ ! -t 1 ] || [ -n "$NO_COLOR" ]; then
-    cat "$1"
+    cat
     return
   fi
   red=$(style '31;1')
@@ -25,19 +66,19 @@ show() {
     /^── .*: safe$/$green
     /^safe:/,/^$/$green
     /^(━|[0-9][0-9] ·|── Limits|Next steps)/$bold
-    /^[$]/$cyan" "$1"
+    /^[$]/$cyan"
 }
 
 if [ $# -eq 0 ]; then
-  for file in [0-9][0-9]-*/testdata/races.txt; do
-    set -- "$@" "${file%%-*}"
-  done
+  # shellcheck disable=SC2086 # one argument for each chapter
+  set -- $chapters
 fi
 
 started=
 for chapter; do
-  if ! file=$(ls "0${chapter#0}"-*/testdata/races.txt 2>/dev/null); then
-    echo "there is no chapter \"$chapter\"; choose from" [0-9][0-9]-* >&2
+  position=${chapter#0}
+  if ! timelines=$(ls "0$position"-*/testdata/races.txt 2>/dev/null); then
+    echo "there is no chapter \"$chapter\"; choose from$chapters" >&2
     exit 1
   fi
   if [ -n "$started" ] && [ -t 0 ] && [ -t 1 ]; then
@@ -46,6 +87,11 @@ for chapter; do
       exit 0
     fi
   fi
-  show "$file"
+  dir=${timelines%%/*}
+  {
+    banner "$dir" "$position"
+    cat "$timelines"
+    next_steps "$dir" "$position"
+  } | highlight
   started=yes
 done
