@@ -20,12 +20,15 @@ import (
 	"example.com/redislock/internal/tools/textdiff"
 )
 
-// Update regenerates the named pages, or all pages, and their pictures. A block that cannot be
-// generated keeps its content and is reported in the error; the others are still written.
+// Update regenerates the named pages, or all pages, and their pictures. If any block cannot be
+// generated, it writes nothing, so that the pages never mix old and new results.
 func Update(r *repo.Repo, pages []string, out io.Writer) error {
 	g := newGenerator(r)
 	edits, err := g.generate(pages)
-	errs := []error{err}
+	if err != nil {
+		return errors.Join(err, errors.New("no page was changed"))
+	}
+	var errs []error
 	for _, e := range edits {
 		if err := e.apply(r); err != nil {
 			errs = append(errs, err)

@@ -41,16 +41,17 @@ func TestUpdateWritesOnlyNamedPages(t *testing.T) {
 	assert.ErrorIs(t, Update(r, []string{"missing.md"}, io.Discard), os.ErrNotExist)
 }
 
-func TestBadBlockIsKeptAndOthersAreWritten(t *testing.T) {
+func TestNothingIsWrittenIfABlockIsBad(t *testing.T) {
 	for _, tc := range []struct{ bad, want string }{
 		{"a\n<!-- gen:code 01-one#New -->\nprose\n", "a.md:2: block has no <!-- /gen -->"},
 		{"a\n\n<!-- /gen -->\n", "a.md:3: expected <!-- gen:KIND ARGS -->"},
 		{"<!-- gen:matrix\n<!-- /gen -->\n", "a.md:1: expected <!-- gen:KIND ARGS -->"},
 		{"<!-- gen:poem -->\nold\n<!-- /gen -->\n", `a.md:1: unknown kind "poem"`},
 	} {
-		r := repotest.New(t, source.Files{"a.md": tc.bad + staleBlock + "end"})
+		r := repotest.New(t, source.Files{"a.md": tc.bad + staleBlock, "b.md": staleBlock})
 		assert.ErrorContains(t, Update(r, nil, io.Discard), tc.want)
-		assert.Equal(t, tc.bad+freshBlock+"end", repotest.ReadFile(t, r.Path("a.md")))
+		assert.Equal(t, tc.bad+staleBlock, repotest.ReadFile(t, r.Path("a.md")))
+		assert.Equal(t, staleBlock, repotest.ReadFile(t, r.Path("b.md")))
 	}
 }
 
