@@ -353,23 +353,3 @@ func (c *checker) isStale(client, resource string) bool {
 	upToDate := max(c.lastRead[clientKey{client, resource}], c.lastEnter[client])
 	return write.client != client && write.seq > upToDate
 }
-
-// clientState describes the facts about one client that can affect a later verdict.
-func (c *checker) clientState(client string, now time.Duration) string {
-	var facts []string
-	for id, s := range c.sections {
-		if id.client == client && s.leaseValid(now) {
-			facts = append(facts, fmt.Sprintf("holds %s x%d until %v", id.key, s.depth, s.leaseEnd))
-		}
-	}
-	for resource, write := range c.lastWrite {
-		if write.client == client {
-			facts = append(facts, "wrote "+resource)
-		}
-		if c.isStale(client, resource) {
-			facts = append(facts, "missed a write to "+resource)
-		}
-	}
-	slices.Sort(facts)
-	return strings.Join(facts, ", ")
-}

@@ -18,11 +18,11 @@
 //
 // # The path of a request
 //
-//	conn.go      go-redis writes the request to an in-memory connection
-//	network.go   the client's fault rules pause the client, or drop or delay the request
-//	gate.go      in an exploration, the request waits until the schedule selects it
-//	execute.go   the node executes and records it, unless the node is down or hung
-//	conn.go      go-redis reads the reply, unless it was dropped
+//	conn.go          go-redis writes the request to an in-memory connection
+//	network.go       the client's fault rules pause the client, or drop or delay the request
+//	explore_gate.go  in an exploration, the request waits until the schedule selects it
+//	execute.go       the node executes and records it, unless the node is down or hung
+//	conn.go          go-redis reads the reply, unless it was dropped
 //
 // Connection setup (HELLO, CLIENT and so on) bypasses fault rules and is not recorded. A random
 // token of 32 hexadecimal digits is recorded as "A's token", after the client that first sent it.

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// Schedules such as "A.A.t.B" use the notation that Replay documents.
+
 func exploreOnce(t *testing.T, p Plan) Report {
 	t.Helper()
 	return Once(t, func() Report { return Explore(t, p) })
@@ -106,7 +108,9 @@ func TestExploreFinds(t *testing.T) {
 			for i, c := range r.Shortest {
 				h, f := Replay(t, tt.plan, c.Schedule)
 				require.Equal(t, c, Counterexample{c.Schedule, f, h})
-				require.True(t, i > 0 || c.Schedule == tt.shortest, c.Schedule)
+				if i == 0 {
+					require.Equal(t, tt.shortest, c.Schedule)
+				}
 			}
 		})
 	}
@@ -184,7 +188,9 @@ func TestRenewalsAreSteps(t *testing.T) {
 
 	h, _ := Replay(t, p, "A.w.t.A'")
 	last := h.Events[len(h.Events)-1]
-	require.Equal(t, []any{"extend", 30 * sec, 20 * sec}, []any{last.Text, last.At, last.Late})
+	require.Equal(t, "extend", last.Text)
+	require.Equal(t, 30*sec, last.At)
+	require.Equal(t, 20*sec, last.Late)
 
 	p.Budget.Renewals = 0
 	require.Equal(t, "A t", nextSteps(t, p, "A"))

@@ -160,11 +160,11 @@ func (c *raceChart) drawOverlap() {
 
 func (c *raceChart) drawPauses() {
 	for i, e := range c.events {
-		if e.Kind != sim.Fault || !strings.HasPrefix(e.Text, "pauses") {
+		if e.Kind != sim.Fault || !strings.HasPrefix(e.Text, sim.Pauses) {
 			continue
 		}
 		from, to := c.span(i, func(next sim.Event) bool {
-			return next.Text == "resumes" && next.Client == e.Client
+			return next.Text == sim.Resumes && next.Client == e.Client
 		})
 		c.bar(from, to, c.y(e.Client), "none", c.theme.muted, "paused", stroke(c.theme.muted), dashed)
 	}

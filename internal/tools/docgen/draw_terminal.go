@@ -7,6 +7,7 @@ import (
 
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/term"
 	"example.com/redislock/internal/tools/source"
 )
 
@@ -22,7 +23,7 @@ func drawTerminal(r sim.Record, t theme) string {
 		charWidth      = 8.5
 		secondsPerLine = 0.45
 	)
-	output := strings.TrimRight(timeline.Render(r.History, r.Finding, false), "\n")
+	output := strings.TrimRight(timeline.Render(r.History, r.Finding, term.NoColour), "\n")
 	lines := source.Lines("$ go test ./" + r.Folder + "\n\n" + output)
 	columns := 0
 	for _, line := range lines {

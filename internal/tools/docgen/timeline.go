@@ -7,6 +7,7 @@ import (
 
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/term"
 )
 
 // timeline shows how a scenario went with one lock.
@@ -15,7 +16,7 @@ func (g *generator) timeline(_ page, args []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fence("text", timeline.Render(r.History, r.Finding, false)), nil
+	return fence("text", timeline.Render(r.History, r.Finding, term.NoColour)), nil
 }
 
 // selectRecord resolves the arguments "TestName LOCK [until 31s]".

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// scheduler executes one schedule of an exploration. It holds every request at a gate (gate.go).
-// When all clients are blocked, it performs exactly one of the possible steps (steps.go).
+// scheduler executes one schedule of an exploration. It holds every request at a gate
+// (explore_gate.go). When all clients are blocked, it performs exactly one of the possible steps
+// (explore_steps.go).
 type scheduler struct {
 	w            *World
 	plan         Plan

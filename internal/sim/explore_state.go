@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // state returns a canonical description of everything that can affect the rest of a schedule, so
@@ -158,4 +159,24 @@ func (s *scheduler) describeNodes(numbers numbering) (byOwner map[string][]strin
 		}
 	}
 	return byOwner, shared
+}
+
+// clientState describes the facts about one client that can affect a later verdict.
+func (c *checker) clientState(client string, now time.Duration) string {
+	var facts []string
+	for id, s := range c.sections {
+		if id.client == client && s.leaseValid(now) {
+			facts = append(facts, fmt.Sprintf("holds %s x%d until %v", id.key, s.depth, s.leaseEnd))
+		}
+	}
+	for resource, write := range c.lastWrite {
+		if write.client == client {
+			facts = append(facts, "wrote "+resource)
+		}
+		if c.isStale(client, resource) {
+			facts = append(facts, "missed a write to "+resource)
+		}
+	}
+	slices.Sort(facts)
+	return strings.Join(facts, ", ")
 }

@@ -31,40 +31,54 @@ func compareAndDelete(c *Client, token string) {
 	c.Redis().Eval(ctx, releaseOwn, []string{"k"}, token)
 }
 
-var (
-	correct     = toyLock{acquire: setWithTTL, release: compareAndDelete}
-	blindDelete = toyLock{acquire: setWithTTL, release: deleteKey}
-	getThenDel  = toyLock{acquire: setWithTTL, release: func(c *Client, token string) {
-		if c.Redis().Get(ctx, "k").Val() == token {
-			deleteKey(c, token)
-		}
-	}}
-	neverReleased = toyLock{release: noRelease, acquire: func(c *Client, token string) (bool, error) {
-		return c.Redis().SetNX(ctx, "k", token, 0).Result()
-	}}
-	noExclusion = toyLock{release: compareAndDelete, acquire: func(c *Client, token string) (bool, error) {
-		return true, c.Redis().Set(ctx, "k", token, ttl).Err()
-	}}
-	twoCommands = toyLock{release: compareAndDelete, acquire: func(c *Client, token string) (bool, error) {
-		ok, err := c.Redis().SetNX(ctx, "k", token, 0).Result()
-		if ok {
-			err = c.Redis().PExpire(ctx, "k", ttl).Err()
-		}
+func getThenDelete(c *Client, token string) {
+	if c.Redis().Get(ctx, "k").Val() == token {
+		deleteKey(c, token)
+	}
+}
+
+func setWithoutTTL(c *Client, token string) (bool, error) {
+	return c.Redis().SetNX(ctx, "k", token, 0).Result()
+}
+
+func overwrite(c *Client, token string) (bool, error) {
+	return true, c.Redis().Set(ctx, "k", token, ttl).Err()
+}
+
+func setThenExpire(c *Client, token string) (bool, error) {
+	ok, err := setWithoutTTL(c, token)
+	if ok {
+		err = c.Redis().PExpire(ctx, "k", ttl).Err()
+	}
+	return ok, err
+}
+
+// setOrSteal deletes another client's key if two reads return the same token.
+func setOrSteal(c *Client, token string) (bool, error) {
+	ok, err := setWithTTL(c, token)
+	if ok || err != nil {
 		return ok, err
-	}}
-	// stealing deletes another client's key if two reads return the same token.
-	stealing = toyLock{release: compareAndDelete, acquire: func(c *Client, token string) (bool, error) {
-		ok, err := setWithTTL(c, token)
-		if ok || err != nil {
-			return ok, err
-		}
-		first := c.Redis().Get(ctx, "k").Val()
-		if second := c.Redis().Get(ctx, "k").Val(); first == second && second != "" {
-			deleteKey(c, token)
-		}
-		return false, nil
-	}}
+	}
+	first := c.Redis().Get(ctx, "k").Val()
+	second := c.Redis().Get(ctx, "k").Val()
+	if first == second && second != "" {
+		deleteKey(c, token)
+	}
+	return false, nil
+}
+
+var (
+	correct       = toyLock{acquire: setWithTTL, release: compareAndDelete}
+	blindDelete   = toyLock{acquire: setWithTTL, release: deleteKey}
+	getThenDel    = toyLock{acquire: setWithTTL, release: getThenDelete}
+	neverReleased = toyLock{acquire: setWithoutTTL, release: noRelease}
+	noExclusion   = toyLock{acquire: overwrite, release: compareAndDelete}
+	twoCommands   = toyLock{acquire: setThenExpire, release: compareAndDelete}
+	stealing      = toyLock{acquire: setOrSteal, release: compareAndDelete}
 )
+
+// exhaustive is more schedules than any search in these tests has.
+const exhaustive = 1 << 20
 
 // run acquires the lock, works and releases it.
 func (l toyLock) run(c *Client, token string) {
@@ -90,7 +104,7 @@ func (l toyLock) run(c *Client, token string) {
 // toyPlan runs the lock once on each client. Each letter of clients is one client.
 func toyPlan(clients string, l toyLock) Plan {
 	return Plan{
-		TTL: ttl, MaxSchedules: 1 << 20,
+		TTL: ttl, MaxSchedules: exhaustive,
 		Setup: func(w *World) []Process {
 			n := w.Node("Redis")
 			var processes []Process
@@ -135,7 +149,7 @@ func quorumPlan(clients string, nodes, quorum int) Plan {
 // quorumPlanWithTTL is quorumPlan with another TTL. With 0, keys never expire.
 func quorumPlanWithTTL(keyTTL time.Duration, clients string, nodes, quorum int) Plan {
 	return Plan{
-		TTL: ttl, MaxSchedules: 1 << 20,
+		TTL: ttl, MaxSchedules: exhaustive,
 		Setup: func(w *World) []Process {
 			for i := range nodes {
 				w.Node("N" + string(rune('1'+i)))
@@ -183,7 +197,10 @@ func staggered(p Plan) Plan {
 }
 
 // lostUpdatePlan has two clients read and write one resource without a lock.
-var lostUpdatePlan = Plan{TTL: ttl, MaxSchedules: 1 << 20, Setup: func(w *World) (processes []Process) {
+var lostUpdatePlan = Plan{TTL: ttl, MaxSchedules: exhaustive, Setup: setUpLostUpdate}
+
+func setUpLostUpdate(w *World) []Process {
+	var processes []Process
 	n, r := w.Node("Redis"), w.Resource("stock", 5)
 	for _, name := range []string{"A", "B"} {
 		c := w.Client(name, n)
@@ -195,7 +212,7 @@ var lostUpdatePlan = Plan{TTL: ttl, MaxSchedules: 1 << 20, Setup: func(w *World)
 		}})
 	}
 	return processes
-}}
+}
 
 // toyWatchdog is a lock that renews its lease once, optionally with a bug.
 type toyWatchdog struct {
