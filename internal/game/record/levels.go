@@ -1,11 +1,10 @@
-// Package record runs every schedule of the game's levels against the real locks. It is driven by
-// its tests, because virtual time needs a testing.T.
 package record
 
 import (
 	"time"
 
 	"example.com/redislock/internal/game"
+	"example.com/redislock/internal/sim"
 )
 
 // LevelSpec defines a level's lock, text and rules.
@@ -15,23 +14,18 @@ type LevelSpec struct {
 	rules
 }
 
+// rules say which moves a level offers and how its clients behave.
 type rules struct {
 	stepCommands bool          // each command stays in flight until the player delivers it
 	finishInTime bool          // holders start to release one second before the key expires
 	sells        bool          // holders sell the last item in stock
-	fault        string        // crash or freeze, which can happen once
+	fault        string        // sim.Crashes or sim.Freezes, which can happen once
 	maxWaits     int           // how often the player can advance the clock
 	probeAt      time.Duration // the earliest time at which client C tries the lock
 }
 
-// Faults, named as in the simulator's events.
-const (
-	crash  = "crashes"
-	freeze = "freezes"
-)
-
-// unlimited exceeds the number of waits, or of one client's commands, in any schedule.
-const unlimited = 9
+// unlimitedWaits exceeds the number of waits in any schedule.
+const unlimitedWaits = 9
 
 // Specs lists the levels in order.
 var Specs = []LevelSpec{{
@@ -46,7 +40,7 @@ var Specs = []LevelSpec{{
 			"deadlock.",
 		Next: "Lock 02 creates the key and sets its TTL atomically, with SET NX PX.",
 	},
-	rules: rules{stepCommands: true, fault: crash, probeAt: time.Hour},
+	rules: rules{stepCommands: true, fault: sim.Crashes, probeAt: time.Hour},
 }, {
 	Lock: "02",
 	Text: game.Text{
@@ -60,7 +54,7 @@ var Specs = []LevelSpec{{
 			"enters the critical section while {2} is still in it.",
 		Next: "Lock 03 compares and deletes atomically.",
 	},
-	rules: rules{stepCommands: true, finishInTime: true, maxWaits: unlimited},
+	rules: rules{stepCommands: true, finishInTime: true, maxWaits: unlimitedWaits},
 }, {
 	Lock: "03",
 	Text: game.Text{
@@ -74,7 +68,7 @@ var Specs = []LevelSpec{{
 			"finish within the TTL.",
 		Next: "What if the work takes longer than the TTL?",
 	},
-	rules: rules{stepCommands: true, finishInTime: true, maxWaits: unlimited},
+	rules: rules{stepCommands: true, finishInTime: true, maxWaits: unlimitedWaits},
 }, {
 	Lock: "03",
 	Text: game.Text{
@@ -87,7 +81,7 @@ var Specs = []LevelSpec{{
 			"lease expired during its work, and {2} did not notice.",
 		Next: "Lock 04 adds a watchdog, which renews the lease while the holder works.",
 	},
-	rules: rules{sells: true, maxWaits: unlimited},
+	rules: rules{sells: true, maxWaits: unlimitedWaits},
 }, {
 	Lock: "04",
 	Text: game.Text{
@@ -102,7 +96,7 @@ var Specs = []LevelSpec{{
 		Next: "Lock 07 gives each holder a fencing token, so that the storage can reject " +
 			"the stale write.",
 	},
-	rules: rules{sells: true, fault: freeze, maxWaits: 2},
+	rules: rules{sells: true, fault: sim.Freezes, maxWaits: 2},
 }, {
 	Lock: "07",
 	Text: game.Text{
@@ -118,5 +112,5 @@ var Specs = []LevelSpec{{
 		Next: "That was the last level. The chapters explain each lock, its code and its " +
 			"limits.",
 	},
-	rules: rules{sells: true, fault: freeze, maxWaits: 2},
+	rules: rules{sells: true, fault: sim.Freezes, maxWaits: 2},
 }}

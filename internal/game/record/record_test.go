@@ -20,10 +20,13 @@ import (
 	"example.com/redislock/internal/term"
 )
 
-const folder, file = "../../../docs/play/", folder + "levels.js"
+const (
+	levelsFile = repoRoot + "docs/play/levels.js"
+	pageFile   = repoRoot + "docs/play/index.html"
+)
 
 var (
-	levelsFlag   = flag.String("levels", "", "check "+file+", or write it")
+	levelsFlag   = flag.String("levels", "", "check "+levelsFile+", or write it")
 	replaysFlag  = flag.Int("ways", 50, "number of random schedules to replay per level")
 	scheduleFlag = flag.String("way", "", "level/schedule for TestWay to print, such as 2/AAtBA")
 )
@@ -40,16 +43,18 @@ func TestLevels(t *testing.T) {
 	}
 	var levels []game.Level
 	for _, spec := range Specs {
-		levels = append(levels, spec.Level(t))
+		levels = append(levels, spec.Record(t))
 	}
 	text, err := game.Encode(levels)
 	require.NoError(t, err)
-	checkOrUpdate(t, file, regexp.MustCompile(`(?s)^.*$`), text)
+	wholeFile := regexp.MustCompile(`(?s)^.*$`)
+	checkOrUpdate(t, levelsFile, wholeFile, text)
 
-	res := Specs[1].play(t, "AAtBA") // for readers without JavaScript
-	run := html.EscapeString(timeline.Render(res.history, res.finding, false))
-	checkOrUpdate(t, folder+"index.html", regexp.MustCompile(`(?s)<pre id="picture">.*?</pre>`),
-		[]byte("<pre id=\"picture\">\n"+run+"</pre>"))
+	// Readers without JavaScript see the timeline of the release race.
+	res := Specs[1].play(t, "AAtBA")
+	picture := html.EscapeString(timeline.Render(res.history, res.finding, term.NoColour))
+	checkOrUpdate(t, pageFile, regexp.MustCompile(`(?s)<pre id="picture">.*?</pre>`),
+		[]byte("<pre id=\"picture\">\n"+picture+"</pre>"))
 }
 
 // checkOrUpdate requires the matching part of a file to equal want, or rewrites it with
@@ -71,7 +76,7 @@ func checkOrUpdate(t *testing.T, name string, part *regexp.Regexp, want []byte) 
 
 func readLevels(t *testing.T) []game.Level {
 	t.Helper()
-	levels, err := game.Read(file)
+	levels, err := game.Read(levelsFile)
 	require.NoError(t, err)
 	require.Len(t, levels, len(Specs))
 	return levels
@@ -80,9 +85,9 @@ func readLevels(t *testing.T) []game.Level {
 func TestRecordingMatchesRandomReplays(t *testing.T) {
 	for i, l := range readLevels(t) {
 		t.Run(fmt.Sprint(i+1), func(t *testing.T) {
-			ends := l.Complete()
+			complete := l.Complete()
 			for range *replaysFlag {
-				schedule := ends[rand.IntN(len(ends))]
+				schedule := complete[rand.IntN(len(complete))]
 				var recorded [][]string
 				for _, row := range l.States[schedule].Rows {
 					recorded = append(recorded, l.Rows[row])
@@ -164,7 +169,10 @@ func TestHighlightedCode(t *testing.T) {
 }
 
 func TestSaleIsOfferedOnlyWhileInStock(t *testing.T) {
-	for _, l := range readLevels(t)[3:] {
+	for i, l := range readLevels(t) {
+		if !Specs[i].sells {
+			continue
+		}
 		require.Equal(t, "sells the item and releases", l.States["AA"].Action)
 		require.Equal(t, "releases", l.States["AABB"].Action)
 	}

@@ -1,7 +1,6 @@
 package record
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -11,25 +10,29 @@ import (
 	"example.com/redislock/internal/story"
 )
 
+const (
+	// maxCommands exceeds the number of commands that one client sends in any schedule.
+	maxCommands = 9
+	// replyTime is long enough for the slowest node to reply.
+	replyTime = 100 * time.Microsecond
+	// stepOffset delays each step a little more than the one before. Otherwise a move could
+	// coincide with one of the lock's timers, and their order would be random.
+	stepOffset = 40 * time.Microsecond
+)
+
 // scheduler applies a player's moves to two simulated clients.
 type scheduler struct {
 	LevelSpec
 	*story.Stage
-	players []*player
+	clients []*client
 	stock   *sim.Resource
 
 	clock     time.Duration // time of the last move
-	steps     int
+	steps     int           // how often advance has been called
 	faultUsed bool
 	waits     int // how often the player has advanced the clock
 
 	last game.State // the Action, Command and Delayed of the last move
-}
-
-type player struct {
-	*story.Actor
-	originTracker
-	acquiredAt time.Duration // when it called TryLock
 }
 
 func newScheduler(spec LevelSpec, w *sim.World) *scheduler {
@@ -39,14 +42,14 @@ func newScheduler(spec LevelSpec, w *sim.World) *scheduler {
 		s.stock = s.Resource("stock", 1)
 	}
 	for _, name := range []string{"A", "B"} {
-		p := &player{Actor: s.Actor(name)}
-		p.watch(p.Client, ch.Dir)
-		for range unlimited {
-			if spec.stepCommands {
-				p.PauseBefore(story.Any)
+		c := &client{Actor: s.Actor(name)}
+		c.tracker.watch(c.Client, ch.Dir)
+		if spec.stepCommands {
+			for range maxCommands { // each rule fires once
+				c.PauseBefore(story.Any)
 			}
 		}
-		s.players = append(s.players, p)
+		s.clients = append(s.clients, c)
 	}
 	return s
 }
@@ -54,21 +57,22 @@ func newScheduler(spec LevelSpec, w *sim.World) *scheduler {
 // moves returns the legal moves.
 func (s *scheduler) moves() (moves []string) {
 	broken := sim.Check(withoutSchedulerEvents(s.History())).Verdict != sim.Safe
-	crashed := s.faultUsed && s.fault == crash
+	crashed := s.faultUsed && s.fault == sim.Crashes
 	if broken || crashed {
 		return nil
 	}
-	for _, p := range s.players {
-		state := s.stateOf(p)
+	for _, c := range s.clients {
+		state := s.stateOf(c)
 		if !state.done {
-			moves = append(moves, p.Name())
+			moves = append(moves, game.StepMove(c.Name()))
 		}
 		if s.fault != "" && !s.faultUsed && state.started && !state.done {
-			moves = append(moves, strings.ToLower(p.Name()))
+			moves = append(moves, game.FaultMove(c.Name()))
 		}
 	}
-	if s.Redis.TTL("lock:"+s.Key) > 0 && s.waits < s.maxWaits {
-		moves = append(moves, "t")
+	keyWillExpire := s.Redis.TTL("lock:"+s.Key) > 0
+	if keyWillExpire && s.waits < s.maxWaits {
+		moves = append(moves, game.WaitMove)
 	}
 	return moves
 }
@@ -78,81 +82,85 @@ func (s *scheduler) move(move string) {
 	s.advance(time.Second)
 	s.last = game.State{}
 	before := len(s.History().Events)
-	if move == "t" {
+	if move == game.WaitMove {
 		s.wait()
 	}
-	for _, p := range s.players {
+	for _, c := range s.clients {
 		switch move {
-		case p.Name():
-			s.step(p)
-		case strings.ToLower(p.Name()):
-			s.injectFault(p)
+		case game.StepMove(c.Name()):
+			s.step(c)
+		case game.FaultMove(c.Name()):
+			s.injectFault(c)
 		}
 	}
-	s.World.At(s.Now() + 100*time.Microsecond) // let the slowest node reply
+	s.World.At(s.Now() + replyTime)
+	s.recordCommand(s.History().Events[before:])
+}
 
-	for _, e := range s.History().Events[before:] {
+// recordCommand notes the last command that Redis executed among a move's events.
+func (s *scheduler) recordCommand(events []sim.Event) {
+	for _, e := range events {
 		if e.Kind != sim.Command {
 			continue
 		}
 		// A script's name would only repeat the action, unless the script was delayed.
-		isScript := e.Text != strings.ToUpper(e.Text)
+		isScript := e.Text != strings.ToUpper(e.Text) // plain commands are in upper case
 		if !isScript || s.last.Delayed {
 			s.last.Command, _, _ = strings.Cut(e.Text, " ")
 		}
 	}
 }
 
-// advance moves the clock forward by d, plus a small offset per step. Without the offset, a move
-// could coincide with one of the lock's timers, and their order would be random.
+// advance moves the clock forward by d, plus stepOffset.
 func (s *scheduler) advance(d time.Duration) {
 	s.steps++
 	s.clock += d
-	s.World.At(s.clock + time.Duration(s.steps)*40*time.Microsecond)
+	s.World.At(s.clock + time.Duration(s.steps)*stepOffset)
 }
 
 // step performs a client's next action.
-func (s *scheduler) step(p *player) {
-	switch state := s.stateOf(p); {
+func (s *scheduler) step(c *client) {
+	switch state := s.stateOf(c); {
 	case state.inFlight:
 		s.last.Action = "continues"
 		s.last.Delayed = true
 	case state.frozen:
 		s.last.Action = "resumes"
-		p.Thaw()
+		c.Thaw()
 	case state.holding:
 		s.last.Action = "releases"
-		s.finishWork(p)
+		s.finishWork(c)
 	default:
 		s.last.Action = "tries to lock"
-		p.acquiredAt = s.clock
-		p.TryLock()
+		c.acquiredAt = s.clock
+		c.TryLock()
 		if s.sells {
-			p.ReadIfHolding(s.stock)
+			c.ReadIfHolding(s.stock)
 		}
 	}
-	p.Resume() // deliver the command in flight
+	c.Resume() // deliver the command in flight
 }
 
-func (s *scheduler) finishWork(p *player) {
+// finishWork makes the sale, if the level has one, and releases the lock.
+func (s *scheduler) finishWork(c *client) {
 	if s.sells {
-		if s.stateOf(p).sawItem {
+		if s.stateOf(c).sawItem {
 			s.last.Action = "sells the item and releases"
 		}
-		p.DecrementIfHolding(s.stock)
+		c.DecrementIfHolding(s.stock)
 	}
-	p.Unlock()
+	c.Unlock()
 }
 
 // injectFault crashes or freezes a client. A frozen client has already checked its lease, and
 // writes as soon as it resumes.
-func (s *scheduler) injectFault(p *player) {
+func (s *scheduler) injectFault(c *client) {
 	s.faultUsed = true
-	if s.fault == crash {
-		p.Crash()
+	if s.fault == sim.Crashes {
+		c.Crash()
 	} else {
-		p.Freeze()
-		s.finishWork(p)
+		c.Freeze()
+		s.finishWork(c)
 	}
 	s.last.Action = s.fault
 }
@@ -161,10 +169,10 @@ func (s *scheduler) injectFault(p *player) {
 func (s *scheduler) wait() {
 	s.last.Action = "30 seconds pass"
 	s.waits++
-	for _, p := range s.players {
-		if s.finishInTime && s.stateOf(p).holding {
-			s.World.At(p.acquiredAt + story.TTL - time.Second)
-			p.Unlock()
+	for _, c := range s.clients {
+		if s.finishInTime && s.stateOf(c).holding {
+			s.World.At(c.acquiredAt + story.TTL - time.Second)
+			c.Unlock()
 		}
 	}
 	s.advance(story.TTL)
@@ -178,59 +186,10 @@ func (s *scheduler) epilogue() {
 		s.Actor("C").TryLock()
 		return
 	}
-	for _, p := range s.players {
-		if state := s.stateOf(p); state.holding && !state.frozen {
+	for _, c := range s.clients {
+		if state := s.stateOf(c); state.holding && !state.frozen {
 			s.advance(time.Second)
-			s.finishWork(p)
+			s.finishWork(c)
 		}
 	}
-}
-
-// playerState summarises a client's history.
-type playerState struct {
-	started  bool
-	holding  bool
-	sawItem  bool // it read a stock of 1
-	inFlight bool // a command awaits delivery
-	frozen   bool
-	rejected bool // the storage rejected its write
-	done     bool
-}
-
-func (s *scheduler) stateOf(p *player) (state playerState) {
-	for _, e := range s.History().Events {
-		switch {
-		case e.Client != p.Name():
-		case e.Kind == sim.Call:
-			state.started = true
-		case e.Kind == sim.Enter:
-			state.holding = true
-			state.done = false
-		case e.Kind == sim.Read:
-			state.sawItem = e.Text == "reads stock: 1"
-		case e.Kind == sim.Write:
-			state.rejected = e.Outcome == sim.Failed
-		case e.Kind == sim.Leave:
-			state.holding = false
-		case e.Kind == sim.Return || e.Text == crash:
-			state.done = true
-		case isSchedulerEvent(e):
-			state.inFlight = e.Text != "resumes"
-		case e.Kind == sim.Fault:
-			state.frozen = e.Text == freeze
-		}
-	}
-	return state
-}
-
-// isSchedulerEvent reports whether e records that the scheduler delayed or delivered a command.
-func isSchedulerEvent(e sim.Event) bool {
-	return e.Kind == sim.Fault && (strings.HasPrefix(e.Text, "pauses ") || e.Text == "resumes")
-}
-
-// withoutSchedulerEvents drops the events that only repeat the player's moves.
-func withoutSchedulerEvents(h *sim.History) *sim.History {
-	filtered := *h
-	filtered.Events = slices.DeleteFunc(slices.Clone(h.Events), isSchedulerEvent)
-	return &filtered
 }

@@ -17,6 +17,9 @@ import (
 	"example.com/redislock/internal/tools/source"
 )
 
+// repoRoot is the repository's root as seen from this package's directory, where its tests run.
+const repoRoot = "../../../"
+
 // origin identifies the code to highlight for a client: a script, a line of Go, or the fencing
 // check.
 type origin struct {
@@ -49,10 +52,17 @@ func (o *originTracker) watch(c *sim.Client, dir string) {
 	c.Redis().AddHook(sim.HookFunc(hook))
 }
 
+func (o *originTracker) latest() origin {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.last
+}
+
 // caller returns the innermost stack frame that belongs to the chapter in dir.
 func caller(dir string) origin {
 	pcs := make([]uintptr, 64)
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
+	n := runtime.Callers(2, pcs) // skip Callers and this function
+	frames := runtime.CallersFrames(pcs[:n])
 	for {
 		f, more := frames.Next()
 		if file := filepath.ToSlash(f.File); strings.Contains(file, "/"+dir+"/") {
@@ -67,15 +77,13 @@ func caller(dir string) origin {
 // origins returns the code to highlight, by client.
 func (s *scheduler) origins() map[string]origin {
 	origins := map[string]origin{}
-	for _, p := range s.players {
-		p.mu.Lock()
-		last := p.last
-		p.mu.Unlock()
-		if s.stateOf(p).rejected {
+	for _, c := range s.clients {
+		last := c.tracker.latest()
+		if s.stateOf(c).rejected {
 			last = origin{rejected: true} // matters more than the release that follows it
 		}
 		if last != (origin{}) {
-			origins[p.Name()] = last
+			origins[c.Name()] = last
 		}
 	}
 	return origins
@@ -84,7 +92,7 @@ func (s *scheduler) origins() map[string]origin {
 // excerpt returns the declarations that contain the origins, and each origin's span in them.
 func excerpt(t *testing.T, dir string, origins []origin) (lines []string, spans [][2]int) {
 	t.Helper()
-	files, err := source.ReadPackage(filepath.Join("..", "..", "..", dir))
+	files, err := source.ReadPackage(repoRoot + dir)
 	require.NoError(t, err)
 	offsets := map[string]int{} // by declaration
 	for _, o := range origins {
@@ -115,7 +123,7 @@ func locate(t *testing.T, files source.Files, o origin) (text string, first, las
 		require.NoError(t, err)
 		check := slices.Index(source.Lines(script), "if less(fence, seen) then")
 		require.NotEqual(t, -1, check, "guardScript's fencing check has changed")
-		return script, check, check + 2
+		return script, check, check + 2 // if, return, end
 	}
 	decls, err := source.Files{o.file: files[o.file]}.Decls()
 	require.NoError(t, err)

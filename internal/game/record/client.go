@@ -1,0 +1,76 @@
+package record
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/story"
+)
+
+// client is one of the two clients that the player schedules.
+type client struct {
+	*story.Actor
+	tracker    originTracker
+	acquiredAt time.Duration // when it called TryLock
+}
+
+// clientState summarises a client's history.
+type clientState struct {
+	started  bool
+	holding  bool
+	sawItem  bool // the item was in stock when it read
+	inFlight bool // a command awaits delivery
+	frozen   bool
+	rejected bool // the storage rejected its write
+	done     bool
+}
+
+// readsLastItem is the text of the event for a read that finds the item in stock.
+const readsLastItem = "reads stock: 1"
+
+// stateOf derives a client's state from the events so far.
+func (s *scheduler) stateOf(c *client) clientState {
+	var state clientState
+	for _, e := range s.History().Events {
+		if e.Client != c.Name() {
+			continue
+		}
+		switch {
+		case e.Kind == sim.Call:
+			state.started = true
+		case e.Kind == sim.Enter:
+			state.holding = true
+			state.done = false
+		case e.Kind == sim.Read:
+			state.sawItem = e.Text == readsLastItem
+		case e.Kind == sim.Write:
+			state.rejected = e.Outcome == sim.Failed
+		case e.Kind == sim.Leave:
+			state.holding = false
+		case e.Kind == sim.Return || e.Text == sim.Crashes:
+			state.done = true
+		case isSchedulerEvent(e):
+			state.inFlight = e.Text != sim.Resumes
+		case e.Kind == sim.Fault:
+			state.frozen = e.Text == sim.Freezes
+		}
+	}
+	return state
+}
+
+// isSchedulerEvent reports whether e records that the scheduler delayed or delivered a command.
+func isSchedulerEvent(e sim.Event) bool {
+	if e.Kind != sim.Fault {
+		return false
+	}
+	return strings.HasPrefix(e.Text, sim.Pauses+" ") || e.Text == sim.Resumes
+}
+
+// withoutSchedulerEvents drops the events that only repeat the player's moves.
+func withoutSchedulerEvents(h *sim.History) *sim.History {
+	filtered := *h
+	filtered.Events = slices.DeleteFunc(slices.Clone(h.Events), isSchedulerEvent)
+	return &filtered
+}

@@ -1,0 +1,74 @@
+package record
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+
+	"example.com/redislock/internal/game"
+	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/sim/timeline"
+)
+
+// result is the outcome of running one schedule.
+type result struct {
+	history *sim.History
+	finding sim.Finding
+	next    []string          // the legal moves
+	last    game.State        // see scheduler.last
+	origins map[string]origin // by client
+}
+
+// play runs a schedule against the real lock, followed by the epilogue if no move is left.
+func (spec LevelSpec) play(t *testing.T, schedule string) (res result) {
+	t.Helper()
+	illegalMove := ""
+	history := timeline.Run(t, func(w *sim.World) {
+		s := newScheduler(spec, w)
+		for i, letter := range schedule {
+			if moves := s.moves(); !slices.Contains(moves, string(letter)) {
+				illegalMove = fmt.Sprintf("lock %s: after %q, move %q is not one of %q",
+					spec.Lock, schedule[:i], letter, moves)
+				return
+			}
+			s.move(string(letter))
+		}
+		res.next = s.moves()
+		res.last = s.last
+		res.origins = s.origins()
+		if len(res.next) == 0 {
+			s.epilogue()
+		}
+	})
+	if illegalMove != "" {
+		t.Fatal(illegalMove)
+	}
+	res.history = withoutSchedulerEvents(history)
+	res.finding = sim.Check(res.history)
+	return res
+}
+
+// playAll runs every schedule breadth first, each in a new simulation.
+func (spec LevelSpec) playAll(t *testing.T) map[string]result {
+	t.Helper()
+	all := map[string]result{}
+	schedules := []string{""}
+	for len(schedules) > 0 {
+		runs := make([]result, len(schedules))
+		var wg sync.WaitGroup
+		for i, schedule := range schedules {
+			wg.Go(func() { runs[i] = spec.play(t, schedule) })
+		}
+		wg.Wait()
+		var longer []string
+		for i, res := range runs {
+			all[schedules[i]] = res
+			for _, move := range res.next {
+				longer = append(longer, schedules[i]+move)
+			}
+		}
+		schedules = longer
+	}
+	return all
+}

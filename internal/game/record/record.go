@@ -1,0 +1,93 @@
+package record
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.com/redislock/internal/game"
+	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/sim/timeline"
+)
+
+// Record plays every schedule of the level and returns all its states.
+func (spec LevelSpec) Record(t *testing.T) game.Level {
+	t.Helper()
+	ch, _ := locks.ByNumber(spec.Lock)
+	runs := spec.playAll(t)
+	l := game.Level{Folder: ch.Dir, Text: spec.Text, States: map[string]game.State{}}
+	var rows interner[[game.NumColumns]string]
+	var origins interner[origin]
+	for _, schedule := range slices.Sorted(maps.Keys(runs)) {
+		res := runs[schedule]
+		state := res.last
+		state.Final = len(res.next) == 0
+		state.Rows = []int{} // encoded as [], not null
+		cells, violation := res.rows()
+		for _, row := range cells {
+			state.Rows = append(state.Rows, rows.intern([game.NumColumns]string(row)))
+		}
+		if violation >= 0 {
+			state.Violation = violation + 1
+			state.Why = res.finding.Why
+		}
+		if violation < 0 || !spec.sells { // no line of the lock causes a late sale
+			state.Spans = map[string]int{}
+			for _, name := range slices.Sorted(maps.Keys(res.origins)) {
+				state.Spans[name] = origins.intern(res.origins[name])
+			}
+		}
+		l.States[schedule] = state
+	}
+	for _, row := range rows.values {
+		l.Rows = append(l.Rows, row[:])
+	}
+	l.Code, l.Spans = excerpt(t, ch.Dir, origins.values)
+	return l
+}
+
+// interner collects distinct values, so that each appears in levels.js only once.
+type interner[T comparable] struct {
+	values []T
+}
+
+// intern adds value if it is new, and returns its index.
+func (in *interner[T]) intern(value T) int {
+	if i := slices.Index(in.values, value); i >= 0 {
+		return i
+	}
+	in.values = append(in.values, value)
+	return len(in.values) - 1
+}
+
+// labels adapts the simulator's labels to the game, which has narrow columns and does not introduce
+// quorums.
+var labels = map[string]string{
+	"┃ thaws": "┃ resumes",
+	"┃ quorum: enters with fencing token 1": "┃ fencing token 1",
+	"┃ quorum: enters with fencing token 2": "┃ fencing token 2",
+	"EVAL acquire → 3 votes, counter 1":     "EVAL acquire → OK",
+	"EVAL acquire → 3 votes, counter 2":     "EVAL acquire → OK",
+	"┃ write rejected: token 1 < 2":         "┃ write rejected: 1 < 2",
+	"Unlock":                                "calls Unlock",
+}
+
+// rows returns the timeline, always with a column for C, and the index of the violation or -1.
+func (res result) rows() (rows [][]string, violation int) {
+	rows, violation = timeline.Table(res.history, res.finding)
+	for i, row := range rows {
+		if len(row) < game.NumColumns {
+			row = slices.Insert(row, game.ColumnC, "")
+		}
+		for column, text := range row {
+			if label, ok := labels[text]; ok {
+				row[column] = label
+			}
+		}
+		row[game.ColumnTime] = strings.TrimSuffix(row[game.ColumnTime], "0m0s") // 1h0m0s is 1h
+		row[game.ColumnRedis] = strings.TrimPrefix(row[game.ColumnRedis], "N1 N2 N3: ")
+		rows[i] = row
+	}
+	return rows, violation
+}

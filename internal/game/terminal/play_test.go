@@ -1,0 +1,72 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/game"
+)
+
+func readLevels(t *testing.T) []game.Level {
+	t.Helper()
+	levels, err := game.Read("../../../" + levelsFile)
+	require.NoError(t, err)
+	return levels
+}
+
+// inputFor returns the keyboard input that plays a schedule.
+func inputFor(l game.Level, schedule string) string {
+	text := ""
+	for i, move := range schedule {
+		text += fmt.Sprintln(slices.Index(l.Moves(schedule[:i]), string(move)) + 1)
+	}
+	return text
+}
+
+func TestEveryLevelReachesItsVerdict(t *testing.T) {
+	levels := readLevels(t)
+	for i, l := range levels {
+		schedule, want := l.Complete()[0], "No violation."
+		if breaking := l.Breaking(""); len(breaking) > 0 {
+			schedule, want = breaking[0], "You broke it."
+		}
+		var out strings.Builder
+		playFrom(levels, i, strings.NewReader("what?\nh\n"+inputFor(l, schedule)), &out)
+		require.Contains(t, out.String(), l.Goal)
+		require.Contains(t, out.String(), want)
+		require.NotContains(t, out.String(), "{1}")
+	}
+}
+
+func TestUndoContinueAndQuit(t *testing.T) {
+	levels := readLevels(t)
+	var out strings.Builder
+	const moveAndUndo, nextLevel, quit, ignoredMove = "1\nu\n", "\n", "q\n", "1\n"
+	input := moveAndUndo + inputFor(levels[0], "Aa") + nextLevel + quit + ignoredMove
+	playFrom(levels, 0, strings.NewReader(input), &out)
+	require.Equal(t, 1, strings.Count(out.String(), "You broke it."))
+	require.Equal(t, 1, strings.Count(out.String(), levels[1].Goal))
+	require.NotContains(t, out.String(), levels[2].Goal)
+}
+
+func TestTimelinesFit80ColumnsWithoutOverlap(t *testing.T) {
+	for _, l := range readLevels(t) {
+		for schedule, state := range l.States {
+			lines := strings.Split(timeline(l, schedule), "\n")
+			for _, line := range lines {
+				require.LessOrEqual(t, utf8.RuneCountInString(line), 80, line)
+			}
+			body := lines[1:] // without the header
+			for i, row := range state.Rows {
+				for _, cell := range l.Rows[row] {
+					require.Contains(t, body[i]+" ", cell+" ")
+				}
+			}
+		}
+	}
+}
