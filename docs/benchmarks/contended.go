@@ -13,11 +13,11 @@ import (
 const workTime = time.Millisecond
 
 var (
-	colVsSingleWorker = column{"throughput, × single worker", "%.2f"}
-	colWaitP99        = column{"p99", "%.0f"}
-	colMax            = column{"max", "%.0f"}
-	colVsIdealQueue   = column{"p99, × ideal queue", "%.1f"}
-	colJain           = column{"Jain's index", "%.3f"}
+	colVsSingleWorker = column{title: "throughput, × single worker", format: "%.2f"}
+	colWaitP50        = column{title: "wait p50, ms", format: "%.1f"}
+	colWaitP99        = column{title: "p99", format: "%.0f"}
+	colVsIdealQueue   = column{title: "p99, × ideal queue", format: "%.1f"}
+	colJain           = column{title: "Jain's index", format: "%.3f"}
 )
 
 // contended measures throughput, waiting time and fairness when all workers want the same lock.
@@ -65,16 +65,16 @@ func contended(t redistest.T, w workload) *table {
 
 	// In an ideal queue, a worker waits for one single-worker cycle of each other worker.
 	singleRate := mean(baseline.rates)
-	idealWait := 1000 * float64(load.workers-1) / singleRate
+	idealWaitMillis := 1000 * float64(load.workers-1) / singleRate
 
 	out := newTable(colLock, colVsSingleWorker, colRequests,
-		column{"wait p50, ms", "%.1f"}, colWaitP99, colMax, colVsIdealQueue, colJain)
+		colWaitP50, colWaitP99, colMax, colVsIdealQueue, colJain)
 	out.notef("A single worker ran %.0f cycles per second, so an ideal queue's wait is %.0f ms.",
-		singleRate, idealWait)
+		singleRate, idealWaitMillis)
 	for i, s := range stats {
 		p99 := quantile(s.waits, 0.99)
 		out.addRow(locks[i].name, mean(s.rates)/singleRate, s.requests/float64(s.acquired),
-			median(s.waits), p99, quantile(s.waits, 1), p99/idealWait, median(s.fairness))
+			median(s.waits), p99, quantile(s.waits, 1), p99/idealWaitMillis, median(s.fairness))
 		out.noteFailures(locks[i].name, s.failed, s.failed+s.acquired)
 	}
 	return out

@@ -3,10 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
-	"net"
 	"sync"
-
-	"github.com/redis/go-redis/v9"
 
 	"example.com/redislock/internal/redistest"
 )
@@ -81,52 +78,4 @@ func faults(t redistest.T, _ workload) *table {
 		out.addRow(row...)
 	}
 	return out
-}
-
-// faultEnv is one lock with its own servers and clients.
-type faultEnv struct {
-	t       redistest.T
-	nodes   servers
-	standby server
-	proxy   *redistest.Proxy
-	pools   []redis.UniversalClient
-	acquire acquireLeaseFunc
-}
-
-func newFaultEnv(t redistest.T, f fault, s subject) *faultEnv {
-	nodes := 1
-	if f.fiveNodes {
-		nodes = 5
-	}
-	env := &faultEnv{t: t, nodes: startServers(t, nodes)}
-	if f.standby {
-		env.standby = startServers(t, 1)[0]
-	}
-	for _, node := range env.nodes {
-		opts := &redis.Options{
-			Addr:                  node.Addr(),
-			ContextTimeoutEnabled: f.contextTimeout,
-			PoolSize:              2 * idleConnections,
-		}
-		if f.proxy {
-			env.proxy = redistest.NewProxy(t, node.Addr())
-			opts.Addr = env.proxy.Addr()
-			opts.Dialer = dialOpaque
-		}
-		rdb := redis.NewClient(opts)
-		t.Cleanup(func() { _ = rdb.Close() })
-		env.pools = append(env.pools, rdb)
-	}
-	env.acquire = s.open(env)
-	return env
-}
-
-// dialOpaque hides the socket, as TLS does, so that go-redis cannot detect a dead connection
-// before using it.
-func dialOpaque(ctx context.Context, protocol, addr string) (net.Conn, error) {
-	conn, err := loopback.dial(ctx, protocol, addr)
-	if err != nil {
-		return nil, err
-	}
-	return struct{ net.Conn }{conn}, nil
 }

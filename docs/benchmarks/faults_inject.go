@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 )
+
+// This file has the inject function of each fault case.
 
 const (
 	shortTTL        = 3 * time.Second // for the cases that wait for a lease to be lost
@@ -75,23 +76,32 @@ func releaseExpiredAndStolen(ctx context.Context, env *faultEnv) (string, error)
 	expire := func(key string) error { return admin.Del(ctx, key).Err() }
 	steal := func(key string) error { return admin.Set(ctx, key, "other", redis.KeepTTL).Err() }
 
-	var errs []error
-	for _, tamper := range []func(string) error{expire, steal} {
+	// releaseAfter acquires the lock, tampers with its keys, and returns the release's error.
+	releaseAfter := func(tamper func(key string) error) (releaseErr, setupErr error) {
 		held, err := env.acquire(ctx, defaultTTL)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
 		for _, key := range env.nodes.lockKeys(env.t) {
 			if err := tamper(key); err != nil {
-				return "", err
+				return nil, err
 			}
 		}
-		errs = append(errs, held.release(ctx))
+		return held.release(ctx), nil
+	}
+
+	expiredErr, err := releaseAfter(expire)
+	if err != nil {
+		return "", err
+	}
+	stolenErr, err := releaseAfter(steal)
+	if err != nil {
+		return "", err
 	}
 	switch {
-	case errs[0] == nil && errs[1] == nil:
+	case expiredErr == nil && stolenErr == nil:
 		return "no error", nil
-	case fmt.Sprint(errs[0]) == fmt.Sprint(errs[1]):
+	case fmt.Sprint(expiredErr) == fmt.Sprint(stolenErr):
 		return "same error", nil
 	default:
 		return "distinct errors", nil
@@ -193,70 +203,4 @@ func releaseOverDeadConnections(ctx context.Context, env *faultEnv) (string, err
 
 func mentionsFaultKey(args []string) bool {
 	return slices.ContainsFunc(args, func(s string) bool { return strings.Contains(s, faultKey) })
-}
-
-// awaitLoss reports whether the lock tells its holder that the lease is lost.
-func (l lease) awaitLoss() bool {
-	if l.lost == nil {
-		return false
-	}
-	select {
-	case <-l.lost:
-		return true
-	case <-time.After(4 * shortTTL):
-		return false
-	}
-}
-
-// loadScripts runs one cycle, so that the reply that a fault drops is not merely NOSCRIPT.
-func (env *faultEnv) loadScripts(ctx context.Context) error {
-	held, err := env.acquire(ctx, defaultTTL)
-	if err != nil {
-		return err
-	}
-	return held.release(ctx)
-}
-
-// fillPool leaves idleConnections in the pool, by blocking that many commands at once.
-func (env *faultEnv) fillPool(ctx context.Context) {
-	rdb := env.pools[0]
-	env.nodes.hang()
-	var wg sync.WaitGroup
-	for range idleConnections {
-		wg.Go(func() { rdb.Get(ctx, "any") })
-	}
-	deadline := time.Now().Add(3 * time.Second)
-	for rdb.PoolStats().TotalConns < idleConnections && time.Now().Before(deadline) {
-		time.Sleep(time.Millisecond)
-	}
-	env.nodes.resume()
-	wg.Wait()
-}
-
-// timeAcquire says how long an acquire with a short deadline takes to fail.
-func (env *faultEnv) timeAcquire(ctx context.Context) string {
-	ctx, cancel := context.WithTimeout(ctx, shortDeadline)
-	defer cancel()
-	start := time.Now()
-	if _, err := env.acquire(ctx, defaultTTL); err == nil {
-		return "acquired"
-	}
-	return fmt.Sprintf("%.1f s", time.Since(start).Seconds())
-}
-
-// describeRelease releases a lease, and says what the call returned and whether a key remains.
-func (env *faultEnv) describeRelease(ctx context.Context, held lease) string {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	if err := held.release(ctx); err != nil {
-		return "error" + env.leftoverSuffix(env.nodes)
-	}
-	return "released" + env.leftoverSuffix(env.nodes)
-}
-
-func (env *faultEnv) leftoverSuffix(nodes servers) string {
-	if nodes.leftoverKeys(env.t, cleanupGrace) > 0 {
-		return ", key left"
-	}
-	return ""
 }

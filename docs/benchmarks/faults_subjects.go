@@ -30,9 +30,23 @@ type subject struct {
 // acquireLeaseFunc waits for faultKey.
 type acquireLeaseFunc func(ctx context.Context, ttl time.Duration) (lease, error)
 
+// lease is a held lock.
 type lease struct {
 	release releaseFunc
 	lost    <-chan struct{} // nil if the lock cannot report a loss
+}
+
+// awaitLoss reports whether the lock tells its holder that the lease is lost.
+func (l lease) awaitLoss() bool {
+	if l.lost == nil {
+		return false
+	}
+	select {
+	case <-l.lost:
+		return true
+	case <-time.After(4 * shortTTL):
+		return false
+	}
 }
 
 var subjects = slices.Concat(chapterSubjects, librarySubjects)

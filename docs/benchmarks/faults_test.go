@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,19 +12,21 @@ import (
 // The chapters' cells in the fault table match their documentation. The slow rows are left out.
 func TestChaptersUnderFaults(t *testing.T) {
 	const promptly = "returns within a second"
-	wantByRow := map[int]string{
-		1:  "acquired",
-		3:  promptly,
-		4:  promptly,
-		5:  "released",
-		6:  "released",
-		7:  "distinct errors",
-		10: "acquired; released",
-		11: "released",
-		12: "released",
+	tests := []struct{ fault, want string }{
+		{fault: "Acquire reply lost", want: "acquired"},
+		{fault: "Same, with `ContextTimeoutEnabled`", want: promptly},
+		{fault: "Same, three of five nodes hang", want: promptly},
+		{fault: "Release with a cancelled context", want: "released"},
+		{fault: "Release reply lost", want: "released"},
+		{fault: "Release of an expired key, and of a stolen one", want: "distinct errors"},
+		{fault: "`LOADING` for 0.5 s: acquire; release", want: "acquired; released"},
+		{fault: "Release after a planned failover", want: "released"},
+		{fault: "Release with 25 dead connections", want: "released"},
 	}
-	for row, want := range wantByRow {
-		f := faultCases[row-1]
+	for _, tt := range tests {
+		i := slices.IndexFunc(faultCases, func(f fault) bool { return f.name == tt.fault })
+		require.NotEqual(t, -1, i, "no fault case %q", tt.fault)
+		f := faultCases[i]
 		for _, s := range chapterSubjects {
 			if !f.appliesTo(s) {
 				continue
@@ -32,8 +35,8 @@ func TestChaptersUnderFaults(t *testing.T) {
 				t.Parallel()
 				got, err := f.inject(t.Context(), newFaultEnv(t, f, s))
 				require.NoError(t, err)
-				if want != promptly {
-					require.Equal(t, want, got)
+				if tt.want != promptly {
+					require.Equal(t, tt.want, got)
 					return
 				}
 				elapsed, err := time.ParseDuration(strings.ReplaceAll(got, " ", ""))

@@ -10,11 +10,12 @@ import (
 
 const (
 	slowNodeDelay = 20 * time.Millisecond
+	warmUpCycles  = 20
 	// maxBatchTime cuts a batch short when every cycle waits for a timeout.
 	maxBatchTime = 300 * time.Millisecond
 )
 
-var colKeysLeft = column{"keys left per 100 cycles", "%.1f"}
+var colKeysLeft = column{title: "keys left per 100 cycles", format: "%.1f"}
 
 // condition is a state of the five nodes and of the network. The last node is always healthy.
 type condition struct {
@@ -43,7 +44,7 @@ func fiveNodes(t redistest.T, w workload) *table {
 	delayed := nodes.connect(t, calibratedNetwork(t, nodes[0].Addr()))
 	out := newTable(column{title: "condition: lock"}, colCycle, colVsRaw, colRequests, colKeysLeft)
 	out.notef("Measured round trip in the 0.5 ms rows (median `PING`): %.2f ms.",
-		roundTripMillis(t, delayed[0], 200))
+		roundTripMillis(t, delayed[0], calibrationPings))
 	for _, c := range []condition{
 		{name: "0.5 ms", pools: delayed},
 		{name: "loopback", pools: nodes.connect(t, loopback)},
@@ -67,7 +68,7 @@ func (c condition) measure(t redistest.T, nodes servers, load batchLoad, out *ta
 	}
 	for _, s := range stats {
 		warmUp := quorumStats{lock: s.lock}
-		warmUp.runBatch(20)
+		warmUp.runBatch(warmUpCycles)
 		quiesce()
 		nodes.flush(t)
 	}
@@ -84,7 +85,7 @@ func (c condition) measure(t redistest.T, nodes servers, load batchLoad, out *ta
 		nodes.flush(t)
 	}
 
-	for _, s := range stats[1:] {
+	for _, s := range stats[1:] { // raw is only the baseline
 		name := c.name + ": " + s.lock.name
 		cycles := float64(s.cycles)
 		out.addRow(name, median(s.times), medianRatio(s.times, raw.times),

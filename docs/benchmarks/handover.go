@@ -10,7 +10,11 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-var colMedianVsRaw = column{"p50, × raw", "%.0f"}
+var (
+	colGapP50      = column{title: "p50, ms", format: "%.1f"}
+	colGapP90      = column{title: "p90", format: "%.0f"}
+	colMedianVsRaw = column{title: "p50, × raw", format: "%.0f"}
+)
 
 // handover measures the time from a holder's release until a waiting client has the lock.
 func handover(t redistest.T, w workload) *table {
@@ -35,12 +39,13 @@ func handover(t redistest.T, w workload) *table {
 		pairs[i] = clientPair{holder: l.newClient(), waiter: l.newClient()}
 	}
 
+	const rawCycles = 10 // per sample of the baseline
 	raw := rawLock(rdb, callDirectly).newClient()
 	var rawTimes []float64
 	gaps := make([][]float64, len(locks))
 	requests := make([]float64, len(locks))
 	for i := range interleave(w.handover.rounds, len(locks)) {
-		rawTimes = append(rawTimes, cycleMillis(t, raw, 10))
+		rawTimes = append(rawTimes, cycleMillis(t, raw, rawCycles))
 		requestsBefore := nodes.requests(t, locks[i])
 		gaps[i] = append(gaps[i], pairs[i].runRound(locks[i].name, w.handover)...)
 		quiesce()
@@ -48,8 +53,7 @@ func handover(t redistest.T, w workload) *table {
 	}
 
 	total := w.handover.rounds * w.handover.workers
-	out := newTable(colLock, column{"p50, ms", "%.1f"}, column{"p90", "%.0f"}, colMax,
-		colMedianVsRaw, colRequests)
+	out := newTable(colLock, colGapP50, colGapP90, colMax, colMedianVsRaw, colRequests)
 	for i, g := range gaps {
 		out.addRow(locks[i].name, median(g), quantile(g, 0.9), quantile(g, 1),
 			median(g)/median(rawTimes), requests[i]/float64(total))
@@ -87,6 +91,7 @@ func (p clientPair) runRound(keyPrefix string, load concurrentLoad) []float64 {
 	return gaps
 }
 
+// handOver holds key for a while, and returns the gap between its release and the waiter's acquire.
 func (p clientPair) handOver(key string, hold time.Duration) (time.Duration, error) {
 	ctx := context.Background()
 	release, err := p.holder.lock(ctx, key)

@@ -11,9 +11,9 @@ import (
 )
 
 var (
-	colMemory     = column{"memory, MB", "%.0f"}
-	colGoroutines = column{"goroutines per lease", "%.1f"}
-	colRenewals   = column{"requests per lease and interval", "%.2f"}
+	colMemory     = column{title: "memory, MB", format: "%.0f"}
+	colGoroutines = column{title: "goroutines per lease", format: "%.1f"}
+	colRenewals   = column{title: "requests per lease and interval", format: "%.2f"}
 )
 
 // heldLeases measures what it costs to keep many leases renewed.
@@ -26,9 +26,9 @@ func heldLeases(t redistest.T, w workload) *table {
 		rueidisLock(t, loopback, nodes[0].Addr(), w.leaseTTL),
 		lock06(t, pools, w.leaseTTL).variant("three nodes"),
 	}
-	interval := w.leaseTTL / 3
+	interval := w.leaseTTL / 3 // between two renewals of a lease
 	out := newTable(colLock, colMemory, colGoroutines,
-		column{"requests per second", "%.0f"}, colRenewals)
+		column{title: "requests per second", format: "%.0f"}, colRenewals)
 	for _, l := range locks {
 		c := l.newClient()
 		releaseAll(acquireMany(c, leaseWorkers, 0)) // opens the connections
@@ -88,6 +88,7 @@ func releaseAll(leases []releaseFunc) int {
 	return int(failed.Load())
 }
 
+// leaseWorkers is the number of goroutines that acquire and release the leases.
 const leaseWorkers = 20
 
 // parallelFor calls f for every index below n, from leaseWorkers goroutines.

@@ -2,7 +2,11 @@
 // rueidislock on real Redis servers.
 //
 // A full run prints one table per benchmark and updates README.md, which explains the method.
-// A run with -only, -quick or -cpuprofile prints its tables and leaves the pages alone.
+// A run with -only, -quick or -cpuprofile prints its tables and leaves the pages alone. The pages
+// are found relative to the working directory, which must be docs/benchmarks.
+//
+// Each benchmark is a function that returns a table, and is listed in benchmarks. The files
+// lock*.go put all implementations behind one type.
 package main
 
 import (
@@ -104,7 +108,8 @@ func runBenchmarks(selected []benchmark, w workload) (results, error) {
 	tables := results{}
 	for _, b := range selected {
 		fmt.Printf("\n%s\n\n", b.name)
-		err := redistest.WithScope(false, func(t *redistest.Scope) error {
+		const keepFiles = false
+		err := redistest.WithScope(keepFiles, func(t *redistest.Scope) error {
 			tables[b.name] = b.run(t, w)
 			return nil
 		})

@@ -14,19 +14,23 @@ import (
 // targetRoundTrip is typical of a client and a server in the same data centre.
 const targetRoundTrip = 500 * time.Microsecond
 
+// calibrationPings is enough for a stable median round trip.
+const calibrationPings = 200
+
 // network is the loopback interface, with an optional delay before every write. The delay is added
 // in the client, because a proxy would compete with the locks and the servers for CPU.
 type network struct {
 	delay time.Duration
 }
 
+// loopback adds no delay.
 var loopback network
 
 // calibratedNetwork returns a network on which a PING to addr takes about targetRoundTrip.
 func calibratedNetwork(t redistest.T, addr string) network {
 	n := network{delay: targetRoundTrip}
 	for range 3 {
-		measured := roundTripMillis(t, n.connect(t, addr), 200)
+		measured := roundTripMillis(t, n.connect(t, addr), calibrationPings)
 		excess := time.Duration(measured*float64(time.Millisecond)) - targetRoundTrip
 		n.delay = max(n.delay-excess, time.Microsecond)
 	}

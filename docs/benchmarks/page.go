@@ -5,7 +5,9 @@ import (
 	"regexp"
 )
 
-var generatedBlock = regexp.MustCompile(`(?ms)^(<!-- bench:(\w+) -->\n).*?^(<!-- /bench -->)$`)
+// generatedBlock captures a block's opening marker, its name and its closing marker.
+var generatedBlock = regexp.MustCompile(
+	`(?ms)^(<!-- bench:(?P<name>\w+) -->\n).*?^(<!-- /bench -->)$`)
 
 // updatePages writes each table between the markers that carry its name.
 func updatePages(tables results, paths ...string) error {
@@ -21,6 +23,7 @@ func updatePages(tables results, paths ...string) error {
 	return nil
 }
 
+// fillBlocks leaves a block as it is if there is no table for it.
 func fillBlocks(page string, tables results) string {
 	return generatedBlock.ReplaceAllStringFunc(page, func(block string) string {
 		match := generatedBlock.FindStringSubmatch(block)

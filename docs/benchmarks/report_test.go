@@ -58,7 +58,7 @@ func TestPageHasABlockForEveryTable(t *testing.T) {
 	require.NoError(t, err)
 	var got []string
 	for _, match := range generatedBlock.FindAllStringSubmatch(string(page), -1) {
-		got = append(got, match[2])
+		got = append(got, match[generatedBlock.SubexpIndex("name")])
 	}
 	assert.ElementsMatch(t, want, got)
 }

@@ -113,6 +113,7 @@ func (s servers) resume() {
 	}
 }
 
+// must ends the benchmark or test on an error.
 func must(t redistest.T, err error) {
 	t.Helper()
 	if err != nil {

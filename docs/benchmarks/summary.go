@@ -14,7 +14,7 @@ type target struct {
 
 type bound struct {
 	limit   float64
-	minimum bool
+	minimum bool // otherwise limit is a maximum
 }
 
 func atMost(limit float64) bound  { return bound{limit: limit} }
@@ -42,25 +42,33 @@ var targets = []target{
 	latencyTarget("fair"),
 	{
 		description: "04: throughput on distinct keys, × redsync",
-		benchmark:   "throughput", row: "04", column: colVsRaw,
-		relativeTo: "redsync",
-		bound:      atLeast(1),
+		benchmark:   "throughput",
+		row:         "04",
+		column:      colVsRaw,
+		relativeTo:  "redsync",
+		bound:       atLeast(1),
 	},
 	{
 		description: "06: cycle on five nodes at 0.5 ms, × redsync with fail-fast",
-		benchmark:   "fivenodes", row: "0.5 ms: 06", column: colVsRaw,
-		relativeTo: "0.5 ms: redsync, fail-fast",
-		bound:      atMost(1.1),
+		benchmark:   "fivenodes",
+		row:         "0.5 ms: 06",
+		column:      colVsRaw,
+		relativeTo:  "0.5 ms: redsync, fail-fast",
+		bound:       atMost(1.1),
 	},
 	{
 		description: "06: keys left on five nodes at 0.5 ms, per 100 cycles",
-		benchmark:   "fivenodes", row: "0.5 ms: 06", column: colKeysLeft,
-		bound: atMost(0),
+		benchmark:   "fivenodes",
+		row:         "0.5 ms: 06",
+		column:      colKeysLeft,
+		bound:       atMost(0),
 	},
 	{
 		description: "04: memory for 10,000 held leases, MB",
-		benchmark:   "held", row: "04", column: colMemory,
-		bound: atMost(100),
+		benchmark:   "held",
+		row:         "04",
+		column:      colMemory,
+		bound:       atMost(100),
 	},
 	fairnessTarget("Jain's index", colJain, atLeast(0.99)),
 	fairnessTarget("p99 wait, × an ideal queue", colVsIdealQueue, atMost(2)),
@@ -70,22 +78,26 @@ var targets = []target{
 func latencyTarget(name string) target {
 	return target{
 		description: name + ": cycle at 0.5 ms, × raw",
-		benchmark:   "latency", row: name, column: colVsRaw,
-		bound: atMost(1.15),
+		benchmark:   "latency",
+		row:         name,
+		column:      colVsRaw,
+		bound:       atMost(1.15),
 	}
 }
 
 func fairnessTarget(measure string, col column, b bound) target {
 	return target{
 		description: "fair, contended: " + measure,
-		benchmark:   "contended", row: "fair", column: col,
-		bound: b,
+		benchmark:   "contended",
+		row:         "fair",
+		column:      col,
+		bound:       b,
 	}
 }
 
 // targetTable judges every target whose benchmark has run.
 func targetTable(tables results) *table {
-	out := newTable(column{title: "measure"}, column{"result", "%.3f"},
+	out := newTable(column{title: "measure"}, column{title: "result", format: "%.3f"},
 		column{title: "target"}, column{title: "verdict"})
 	for _, target := range targets {
 		source := tables[target.benchmark]
@@ -108,9 +120,9 @@ func targetTable(tables results) *table {
 // headlineTable summarises the latency, throughput and contended benchmarks.
 func headlineTable(tables results) *table {
 	out := newTable(colLock,
-		column{"acquire + release at 0.5 ms RTT", "%.2f ms"},
-		column{"throughput, distinct keys", "%.0f/s"},
-		column{"p99 wait, one hot key", "%.0f ms"})
+		column{title: "acquire + release at 0.5 ms RTT", format: "%.2f ms"},
+		column{title: "throughput, distinct keys", format: "%.0f/s"},
+		column{title: "p99 wait, one hot key", format: "%.0f ms"})
 	for _, name := range []string{"03", "04", "fair", "redsync", "bsm/redislock", "rueidislock"} {
 		out.addRow(name,
 			tables["latency"].value(name, colCycle),

@@ -21,11 +21,13 @@ type column struct {
 	format string // for numbers; empty in a text column
 }
 
+// The columns that several benchmarks share.
 var (
 	colLock     = column{title: "lock"}
-	colVsRaw    = column{"× raw", "%.2f"}
-	colCycle    = column{"cycle, ms", "%.2f"}
-	colRequests = column{"requests", "%.1f"}
+	colVsRaw    = column{title: "× raw", format: "%.2f"}
+	colCycle    = column{title: "cycle, ms", format: "%.2f"}
+	colMax      = column{title: "max", format: "%.0f"}
+	colRequests = column{title: "requests", format: "%.1f"}
 )
 
 func newTable(columns ...column) *table { return &table{columns: columns} }
@@ -59,7 +61,8 @@ func (t *table) value(rowName string, col column) float64 {
 
 // String renders the table as Markdown, padded so that it also reads well in a terminal.
 func (t *table) String() string {
-	lines := make([]string, len(t.rows)+2)
+	const headerLines = 2 // the titles and the rule
+	lines := make([]string, headerLines+len(t.rows))
 	for j := range t.columns {
 		for i, cell := range t.renderColumn(j) {
 			lines[i] += "| " + cell + " "
@@ -83,13 +86,13 @@ func (t *table) renderColumn(j int) []string {
 			cells = append(cells, fmt.Sprint(row[j]))
 		}
 	}
-	width := 3
+	width := len("---") // the minimum, so that an empty column still has a rule
 	for _, cell := range cells {
 		width = max(width, utf8.RuneCountInString(cell))
 	}
 	padding := "%-*s"
 	rule := strings.Repeat("-", width)
-	if col.format != "" {
+	if col.format != "" { // numbers are right-aligned
 		padding = "%*s"
 		rule = rule[1:] + ":"
 	}

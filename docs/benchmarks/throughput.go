@@ -9,7 +9,14 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-var colCycleRate = column{"cycles per second", "%.0f"}
+var colCycleRate = column{title: "cycles per second", format: "%.0f"}
+
+// throughputStats accumulates one lock's rounds.
+type throughputStats struct {
+	rates             []float64 // cycles per second, per round
+	completed, failed int
+	requests          float64
+}
 
 // throughput measures how many cycles one client completes when every goroutine has its own key.
 func throughput(t redistest.T, w workload) *table {
@@ -21,11 +28,7 @@ func throughput(t redistest.T, w workload) *table {
 		saturate(c, load.workers, load.duration/4) // fills the connection pool
 	}
 
-	stats := make([]struct {
-		rates             []float64
-		completed, failed int
-		requests          float64
-	}, len(locks))
+	stats := make([]throughputStats, len(locks))
 	for i := range interleave(load.rounds, len(locks)) {
 		nodes.flush(t) // a key left by a failed cycle must not block the next lock
 		requestsBefore := nodes.requests(t, locks[i])
@@ -40,9 +43,10 @@ func throughput(t redistest.T, w workload) *table {
 		s.requests += nodes.requests(t, locks[i]) - requestsBefore
 	}
 
+	raw := stats[0]
 	out := newTable(colLock, colCycleRate, colVsRaw, colRequests)
 	for i, s := range stats {
-		out.addRow(locks[i].name, median(s.rates), medianRatio(s.rates, stats[0].rates),
+		out.addRow(locks[i].name, median(s.rates), medianRatio(s.rates, raw.rates),
 			s.requests/float64(s.completed))
 		out.noteFailures(locks[i].name, s.failed, s.failed+s.completed)
 	}

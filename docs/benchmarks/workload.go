@@ -68,14 +68,18 @@ func interleave(rounds, n int) iter.Seq[int] {
 // quiesce waits until the number of goroutines is stable, so that one lock's background work is
 // not charged to the next.
 func quiesce() {
+	// Together, the polls outlast a request to a slow node.
+	const pollInterval, wantStablePolls = slowNodeDelay / 4, 10
 	deadline := time.Now().Add(maxWait)
 	count := runtime.NumGoroutine()
-	for stablePolls := 0; stablePolls < 10 && time.Now().Before(deadline); stablePolls++ {
-		time.Sleep(slowNodeDelay / 4)
+	stablePolls := 0
+	for stablePolls < wantStablePolls && time.Now().Before(deadline) {
+		time.Sleep(pollInterval)
 		if now := runtime.NumGoroutine(); now != count {
 			count = now
 			stablePolls = 0
 		}
+		stablePolls++
 	}
 }
 

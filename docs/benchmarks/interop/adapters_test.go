@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	name = "order:1"
-	ttl  = 5 * time.Minute // no key expires during a test
+	lockName = "order:1"
+	ttl      = 5 * time.Minute // no key expires during a test
 )
 
 var errBusy = errors.New("busy")
@@ -71,7 +71,7 @@ func adapt[L interface{ Unlock(context.Context) error }](
 	tryLock func(context.Context, string, time.Duration) (L, error), errNotAcquired error,
 ) tryLockFunc {
 	return func(ctx context.Context) (unlockFunc, error) {
-		lock, err := tryLock(ctx, name, ttl)
+		lock, err := tryLock(ctx, lockName, ttl)
 		if errors.Is(err, errNotAcquired) {
 			return nil, errBusy
 		}
@@ -89,7 +89,7 @@ func newRedsync(nodes []redis.UniversalClient) tryLockFunc {
 	}
 	locker := redsync.New(pools...)
 	return func(ctx context.Context) (unlockFunc, error) {
-		mutex := locker.NewMutex(name, redsync.WithExpiry(ttl))
+		mutex := locker.NewMutex(lockName, redsync.WithExpiry(ttl))
 		err := mutex.TryLockContext(ctx)
 		if errors.As(err, new(*redsync.ErrTaken)) {
 			return nil, errBusy
@@ -107,7 +107,7 @@ func newRedsync(nodes []redis.UniversalClient) tryLockFunc {
 func newBSM(nodes []redis.UniversalClient) tryLockFunc {
 	locker := redislock.New(nodes[0])
 	return func(ctx context.Context) (unlockFunc, error) {
-		lock, err := locker.Obtain(ctx, name, ttl, nil)
+		lock, err := locker.Obtain(ctx, lockName, ttl, nil)
 		if errors.Is(err, redislock.ErrNotObtained) {
 			return nil, errBusy
 		}

@@ -64,12 +64,12 @@ func forEachPair(t *testing.T, prefix string, test func(*testing.T, pair)) {
 		maxNodes int
 		newLock  func([]redis.UniversalClient) tryLockFunc
 	}{
-		{"redsync", 3, newRedsync},
-		{"bsm", 1, newBSM},
+		{name: "redsync", maxNodes: 3, newLock: newRedsync},
+		{name: "bsm", maxNodes: 1, newLock: newBSM},
 	}
 	for _, ch := range locks.Packages {
 		if ch.Number() < "03" {
-			continue
+			continue // these locks have no key prefix option
 		}
 		for _, library := range libraries {
 			t.Run(ch.Dir+"/"+library.name, func(t *testing.T) {

@@ -33,7 +33,9 @@ func chapterAdapter(chapter locks.Chapter) locktest.Adapter {
 	}
 }
 
-func tryChapterLock(ctx context.Context, locker locks.Locker, env locktest.Env) (locktest.Lock, error) {
+func tryChapterLock(
+	ctx context.Context, locker locks.Locker, env locktest.Env,
+) (locktest.Lock, error) {
 	lock, err := locker.TryLock(ctx, env.Name, env.TTL)
 	if err != nil {
 		return locktest.Lock{}, err
@@ -58,18 +60,20 @@ var redsyncAdapter = locktest.Adapter{
 		locker := redsync.New(goredis.NewPool(env.Redis))
 		return func(ctx context.Context) (locktest.Lock, error) {
 			mutex := locker.NewMutex(env.Name, redsync.WithExpiry(env.TTL))
-			return locktest.Lock{
+			lock := locktest.Lock{
 				Unlock: func(ctx context.Context) error {
 					return asError(mutex.UnlockContext(ctx))
 				},
 				Extend: func(ctx context.Context, _ time.Duration) error {
 					return asError(mutex.ExtendContext(ctx))
 				},
-			}, mutex.TryLockContext(ctx)
+			}
+			return lock, mutex.TryLockContext(ctx)
 		}
 	},
 }
 
+// asError converts the result of a redsync call to a single error.
 func asError(ok bool, err error) error {
 	if ok {
 		return nil

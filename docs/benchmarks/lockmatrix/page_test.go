@@ -34,22 +34,23 @@ func TestTableIsCurrent(t *testing.T) {
 		if chapter.Queues {
 			title = "fair"
 		}
-		columns = append(columns, run(t, title, chapterAdapter(chapter)))
+		columns = append(columns, runScenarios(t, title, chapterAdapter(chapter)))
 	}
-	columns = append(columns, run(t, "redsync", redsyncAdapter), run(t, "bsm/redislock", bsmAdapter))
-	checkBlock(t, "table", table(columns))
+	columns = append(columns, runScenarios(t, "redsync", redsyncAdapter))
+	columns = append(columns, runScenarios(t, "bsm/redislock", bsmAdapter))
+	checkBlock(t, "table", markdownTable(columns))
 }
 
 func TestSampleFailureIsCurrent(t *testing.T) {
 	chapter, _ := locks.ByNumber("02")
-	results := run(t, "02", chapterAdapter(chapter)).results
+	results := runScenarios(t, "02", chapterAdapter(chapter)).results
 	i := slices.IndexFunc(results, func(r locktest.Result) bool {
 		return r.Scenario == "PauseDuringRelease"
 	})
 	checkBlock(t, "failure", "```text\n"+results[i].Report+"\n```\n")
 }
 
-func run(t *testing.T, title string, adapter locktest.Adapter) column {
+func runScenarios(t *testing.T, title string, adapter locktest.Adapter) column {
 	t.Helper()
 	results, err := locktest.Run(t, adapter)
 	if err != nil {
@@ -63,10 +64,10 @@ func run(t *testing.T, title string, adapter locktest.Adapter) column {
 			t.Logf("%s, %s:\n%s", title, result.Scenario, result.Report)
 		}
 	}
-	return column{title, results}
+	return column{title: title, results: results}
 }
 
-func table(columns []column) string {
+func markdownTable(columns []column) string {
 	var out strings.Builder
 	out.WriteString("| Scenario |")
 	for _, c := range columns {

@@ -23,7 +23,8 @@ import (
 // Attempts count from 1.
 func backoffDelay(attempt int) time.Duration {
 	const first, longest = 10 * time.Millisecond, 500 * time.Millisecond
-	d := min(longest, first<<min(attempt-1, 16))
+	doublings := min(attempt-1, 16) // bounded, so that the shift cannot overflow
+	d := min(longest, first<<doublings)
 	return d/2 + rand.N(d/2+1)
 }
 

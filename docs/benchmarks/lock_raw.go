@@ -1,0 +1,42 @@
+package main
+
+import (
+	"context"
+	"errors"
+
+	"github.com/redis/go-redis/v9"
+)
+
+var compareAndDelete = redis.NewScript(
+	`if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0`)
+
+// rawLock is the baseline: the two commands that every lock needs, each sent through call.
+// It cannot wait, so it is never used under contention.
+func rawLock(rdb redis.UniversalClient, call func(func() error) error) lock {
+	const token = "0123456789abcdef0123456789abcdef"
+	acquire := func(ctx context.Context, key string) (releaseFunc, error) {
+		err := call(func() error {
+			ok, err := rdb.SetNX(ctx, key, token, defaultTTL).Result()
+			if err == nil && !ok {
+				return errors.New("raw lock is busy")
+			}
+			return err
+		})
+		release := func(ctx context.Context) error {
+			return call(func() error {
+				return compareAndDelete.Run(ctx, rdb, []string{key}, token).Err()
+			})
+		}
+		return release, err
+	}
+	return sharedLock("raw", client{tryLock: acquire, lock: acquire}, "set", "evalsha", "eval")
+}
+
+func callDirectly(request func() error) error { return request() }
+
+// callInGoroutine isolates what it costs a lock to honour cancellation while go-redis is blocked.
+func callInGoroutine(request func() error) error {
+	done := make(chan error, 1)
+	go func() { done <- request() }()
+	return <-done
+}
