@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,13 +17,14 @@ import (
 
 // browser drives headless Chromium with the DevTools protocol over a pipe.
 type browser struct {
-	t       *testing.T
-	in, out *os.File
-	replies *bufio.Reader
-	session string
-	calls   int
-	errors  []string // uncaught JavaScript exceptions
-	loaded  []string // requested URLs
+	t       *testing.T    // the test or subtest that is running
+	in, out *os.File      // Chromium's input and output, which carry NUL-terminated JSON
+	replies *bufio.Reader // reads out
+	session string        // identifies the tab; empty for commands to the browser itself
+	lastID  int           // of the latest command
+
+	exceptions    []string // uncaught JavaScript exceptions
+	requestedURLs []string
 }
 
 // findChromium returns Chromium's path. If it is missing, the test is skipped, or fails with
@@ -58,28 +58,41 @@ func startBrowser(t *testing.T) *browser {
 	require.NoError(t, err)
 	cmd.ExtraFiles = []*os.File{childIn, childOut} // it reads from 3 and writes to 4
 	require.NoError(t, cmd.Start())
-	_, _ = childIn.Close(), childOut.Close()
+	_ = childIn.Close()
+	_ = childOut.Close()
 
 	b := &browser{t: t, in: in, out: out, replies: bufio.NewReader(out)}
 	t.Cleanup(func() {
-		b.t, b.session = t, ""
+		b.t = t
+		b.session = ""
 		b.send("Browser.close", nil)
 		_ = cmd.Wait()
-		_, _ = in.Close(), out.Close()
-		for try := 0; os.RemoveAll(dir) != nil && try < 50; try++ { // children may still write
-			time.Sleep(100 * time.Millisecond)
-		}
+		_ = in.Close()
+		_ = out.Close()
+		removeProfile(dir)
 	})
 	var page struct{ TargetID, SessionID string }
-	b.call("Target.createTarget", object{"url": "about:blank"}, &page)
-	b.call("Target.attachToTarget", object{"targetId": page.TargetID, "flatten": true}, &page)
+	b.decode(b.call("Target.createTarget", object{"url": "about:blank"}), &page)
+	attach := object{"targetId": page.TargetID, "flatten": true}
+	b.decode(b.call("Target.attachToTarget", attach), &page)
 	b.session = page.SessionID
 	for _, domain := range []string{"Page", "Runtime", "Network"} {
-		b.call(domain+".enable", nil, nil)
+		b.call(domain+".enable", nil)
 	}
 	return b
 }
 
+// removeProfile retries for five seconds, because Chromium's children may still write to dir.
+func removeProfile(dir string) {
+	for range 50 {
+		if os.RemoveAll(dir) == nil {
+			return
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+// object is a JSON object.
 type object = map[string]any
 
 // message is a DevTools reply or event.
@@ -97,9 +110,10 @@ type message struct {
 	Error  struct{ Message string }
 }
 
+// send sends a command without waiting for its reply.
 func (b *browser) send(method string, params object) {
-	b.calls++
-	call := object{"id": b.calls, "method": method, "params": params}
+	b.lastID++
+	call := object{"id": b.lastID, "method": method, "params": params}
 	if b.session != "" {
 		call["sessionId"] = b.session
 	}
@@ -109,8 +123,8 @@ func (b *browser) send(method string, params object) {
 	require.NoError(b.t, err)
 }
 
-// call sends a command and waits for its reply, recording events that arrive first.
-func (b *browser) call(method string, params object, result any) {
+// call sends a command and returns its result, recording events that arrive first.
+func (b *browser) call(method string, params object) json.RawMessage {
 	b.t.Helper()
 	b.send(method, params)
 	for {
@@ -121,73 +135,88 @@ func (b *browser) call(method string, params object, result any) {
 		require.NoError(b.t, json.Unmarshal(text[:len(text)-1], &m))
 		switch {
 		case m.Method == "Runtime.exceptionThrown":
-			b.errors = append(b.errors,
+			b.exceptions = append(b.exceptions,
 				m.Params.ExceptionDetails.Text+" "+m.Params.ExceptionDetails.Exception.Description)
 		case m.Method == "Network.requestWillBeSent":
-			b.loaded = append(b.loaded, m.Params.Request.URL)
-		case m.ID == b.calls:
+			b.requestedURLs = append(b.requestedURLs, m.Params.Request.URL)
+		case m.ID == b.lastID:
 			require.Empty(b.t, m.Error.Message, method)
-			if result != nil {
-				require.NoError(b.t, json.Unmarshal(m.Result, result))
-			}
-			return
+			return m.Result
 		}
 	}
 }
 
-// eval evaluates JavaScript into result. The args are JSON-encoded and formatted into the
-// expression.
-func (b *browser) eval(result any, expression string, args ...any) {
+func (b *browser) decode(text json.RawMessage, result any) {
 	b.t.Helper()
-	for i, arg := range args {
+	require.NoError(b.t, json.Unmarshal(text, result), "decoding %q", text)
+}
+
+// run evaluates JavaScript and returns its value. The args are JSON-encoded and formatted into the
+// expression.
+func (b *browser) run(expression string, args ...any) json.RawMessage {
+	b.t.Helper()
+	var encoded []any
+	for _, arg := range args {
 		text, err := json.Marshal(arg)
 		require.NoError(b.t, err)
-		args[i] = string(text)
+		encoded = append(encoded, string(text))
 	}
-	expression = fmt.Sprintf(expression, args...)
+	expression = fmt.Sprintf(expression, encoded...)
 	var reply struct {
 		Result           struct{ Value json.RawMessage }
 		ExceptionDetails struct{ Exception struct{ Description string } }
 	}
-	b.call("Runtime.evaluate",
-		object{"expression": expression, "returnByValue": true, "awaitPromise": true}, &reply)
+	params := object{"expression": expression, "returnByValue": true, "awaitPromise": true}
+	b.decode(b.call("Runtime.evaluate", params), &reply)
 	require.Empty(b.t, reply.ExceptionDetails.Exception.Description, expression)
-	if result != nil {
-		require.NoError(b.t, json.Unmarshal(reply.Result.Value, result), expression)
-	}
+	return reply.Result.Value
+}
+
+// eval is like run, but decodes the value into result.
+func (b *browser) eval(result any, expression string, args ...any) {
+	b.t.Helper()
+	require.NoError(b.t, json.Unmarshal(b.run(expression, args...), result), expression)
 }
 
 // waitFor polls until a JavaScript condition is true.
 func (b *browser) waitFor(condition string, args ...any) {
 	b.t.Helper()
-	for start := time.Now(); time.Since(start) < 20*time.Second; time.Sleep(20 * time.Millisecond) {
+	deadline := time.Now().Add(20 * time.Second)
+	for time.Now().Before(deadline) {
 		var ok bool
-		b.eval(&ok, "Boolean("+condition+")", slices.Clone(args)...)
+		b.eval(&ok, "Boolean("+condition+")", args...)
 		if ok {
 			return
 		}
+		time.Sleep(20 * time.Millisecond)
 	}
 	b.t.Fatalf("timed out waiting for "+condition, args...)
+}
+
+// waitForText waits until an element has exactly this text.
+func (b *browser) waitForText(selector, text string) {
+	b.t.Helper()
+	b.waitFor("document.querySelector(%s)?.textContent === %s", selector, text)
 }
 
 // open loads a page afresh, even if only the fragment differs.
 func (b *browser) open(address string) {
 	b.t.Helper()
-	for _, a := range []string{"about:blank", address} {
-		b.call("Page.navigate", object{"url": a}, nil)
-		before, _, _ := strings.Cut(a, "#")
-		b.waitFor("document.readyState === 'complete' && location.href.startsWith(%s)", before)
+	for _, url := range []string{"about:blank", address} {
+		b.call("Page.navigate", object{"url": url})
+		page, _, _ := strings.Cut(url, "#")
+		b.waitFor("document.readyState === 'complete' && location.href.startsWith(%s)", page)
 	}
 }
 
 // setScreen sets the viewport width and colour scheme, and disables animations.
 func (b *browser) setScreen(width int, scheme string) {
 	b.call("Emulation.setDeviceMetricsOverride",
-		object{"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": width < 600}, nil)
+		object{"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": width < 600})
 	b.call("Emulation.setEmulatedMedia", object{"features": []object{
 		{"name": "prefers-color-scheme", "value": scheme},
 		{"name": "prefers-reduced-motion", "value": "reduce"},
-	}}, nil)
+	}})
 }
 
 // click clicks the centre of an element.
@@ -202,33 +231,36 @@ func (b *browser) click(selector string) {
 	})()`, selector)
 	for _, kind := range []string{"mousePressed", "mouseReleased"} {
 		b.call("Input.dispatchMouseEvent",
-			object{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1}, nil)
+			object{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1})
 	}
 }
 
-// key presses and releases a key.
-func (b *browser) key(name string) {
-	code := map[string]int{"Tab": 9, "Enter": 13, "ArrowRight": 39}[name]
+var virtualKeyCodes = map[string]int{"Tab": 9, "Enter": 13, "ArrowRight": 39}
+
+// pressKey presses and releases a key.
+func (b *browser) pressKey(name string) {
+	code := virtualKeyCodes[name]
 	down := object{"type": "keyDown", "key": name, "code": name, "windowsVirtualKeyCode": code}
 	if name == "Enter" {
 		down["text"] = "\r"
 	}
-	b.call("Input.dispatchKeyEvent", down, nil)
+	b.call("Input.dispatchKeyEvent", down)
 	b.call("Input.dispatchKeyEvent",
-		object{"type": "keyUp", "key": name, "code": name, "windowsVirtualKeyCode": code}, nil)
+		object{"type": "keyUp", "key": name, "code": name, "windowsVirtualKeyCode": code})
 }
 
-// press tabs to an element and presses Enter.
-func (b *browser) press(selector string) {
+// tabAndEnter tabs to an element and presses Enter.
+func (b *browser) tabAndEnter(selector string) {
 	b.t.Helper()
-	for range 80 {
+	const maxTabs = 80
+	for range maxTabs {
 		var focused bool
 		b.eval(&focused, "document.activeElement === document.querySelector(%s)", selector)
 		if focused {
-			b.key("Enter")
+			b.pressKey("Enter")
 			return
 		}
-		b.key("Tab")
+		b.pressKey("Tab")
 	}
 	b.t.Fatalf("the Tab key never reaches %s", selector)
 }

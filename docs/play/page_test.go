@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,6 +12,11 @@ import (
 	"example.com/redislock/internal/game"
 )
 
+// Viewport widths in pixels.
+const phoneWidth, desktopWidth = 360, 1280
+
+// The subtests share one browser, because it is slow to start, and so they share the saved
+// progress and the screen size too. Their JavaScript reads the global variables of play.js.
 func TestPage(t *testing.T) {
 	levels, err := game.Read("levels.js")
 	require.NoError(t, err)
@@ -24,7 +28,7 @@ func TestPage(t *testing.T) {
 	require.NoError(t, err)
 	page := "file://" + filepath.ToSlash(path)
 	b := startBrowser(t)
-	b.setScreen(1280, "light")
+	b.setScreen(desktopWidth, "light")
 	run := func(name string, test func(t *testing.T)) {
 		t.Run(name, func(t *testing.T) {
 			b.t = t
@@ -32,14 +36,14 @@ func TestPage(t *testing.T) {
 		})
 	}
 
-	for _, width := range []int{360, 1280} {
+	for _, width := range []int{phoneWidth, desktopWidth} {
 		run(fmt.Sprintf("every level, %d wide, with the mouse", width), func(*testing.T) {
 			b.setScreen(width, "light")
 			b.playAll(page, levels, b.click)
 		})
 		run(fmt.Sprintf("every level, %d wide, with the keyboard", width), func(*testing.T) {
 			b.setScreen(width, "dark")
-			b.playAll(page, levels, b.press)
+			b.playAll(page, levels, b.tabAndEnter)
 		})
 	}
 
@@ -64,7 +68,7 @@ func TestPage(t *testing.T) {
 		b.open(page + "#2")
 		for _, move := range "AtBA" {
 			b.waitForText("#tip", "")
-			b.click(fmt.Sprintf("[data-move=%c]", move))
+			b.click(moveButton(move))
 		}
 		b.waitForText("#tip", "A's GET returned B's token. You cannot break it from here.")
 		b.click("#undo")
@@ -75,8 +79,8 @@ func TestPage(t *testing.T) {
 		b.waitForText("#hint", "Show me")
 	})
 
-	// A layout shift would make a fast player hit the problems button.
-	for _, width := range []int{360, 1280} {
+	// A layout shift would make a fast player hit the wrong button.
+	for _, width := range []int{phoneWidth, desktopWidth} {
 		run(fmt.Sprintf("the buttons stay where they are, %d wide", width), func(t *testing.T) {
 			b.setScreen(width, "light")
 			b.open(page + "#2")
@@ -85,8 +89,8 @@ func TestPage(t *testing.T) {
 			var before, after []int
 			b.eval(&before, positions)
 			for _, move := range "AtBtAB" {
-				b.eval(nil, fmt.Sprintf("document.querySelector('[data-move=%c]').click()", move))
-				b.eval(&after, "current().final ? [] : "+positions)
+				b.run("document.querySelector(%s).click()", moveButton(move))
+				b.eval(&after, "currentState().final ? [] : "+positions)
 				if len(after) == 0 {
 					break
 				}
@@ -98,14 +102,14 @@ func TestPage(t *testing.T) {
 
 	run("all schedules can be checked before the first move", func(t *testing.T) {
 		b.open(page + "#3")
-		b.eval(nil, "localStorage.clear()")
+		b.run("localStorage.clear()")
 		b.open(page + "#3")
-		b.call("Emulation.setEmulatedMedia", object{"features": []object{}}, nil)
+		b.call("Emulation.setEmulatedMedia", object{"features": []object{}})
 		var counted string
 		b.eval(&counted, "(() => { $('all').click(); return $('all').textContent; })()")
 		require.Equal(t, "1 of 22 are safe", counted)
 		b.waitForText("#verdict h3", "Safe in every schedule")
-		b.setScreen(1280, "light")
+		b.setScreen(desktopWidth, "light")
 		b.click("#verdict .main")
 		b.waitForText("#goal", levels[3].Goal)
 	})
@@ -114,9 +118,9 @@ func TestPage(t *testing.T) {
 		b.open(page + "#1")
 		b.click("[data-move=A]")
 		b.click("[data-move=a]")
-		b.eval(nil, "document.querySelector('#runs').focus()")
-		b.key("ArrowRight")
-		b.waitFor("schedule === complete[complete.indexOf('Aa') + 1]")
+		b.run("document.querySelector('#runs').focus()")
+		b.pressKey("ArrowRight")
+		b.waitFor("schedule === allSchedules[allSchedules.indexOf('Aa') + 1]")
 		b.waitFor("document.activeElement.id === 'runs'")
 	})
 
@@ -126,7 +130,7 @@ func TestPage(t *testing.T) {
 	})
 
 	run("a phone shows the buttons and the code together", func(*testing.T) {
-		b.setScreen(360, "light")
+		b.setScreen(phoneWidth, "light")
 		b.open(page + "#2/AAtB")
 		b.waitFor("$('code').getBoundingClientRect().bottom <= innerHeight")
 	})
@@ -151,9 +155,9 @@ func TestPage(t *testing.T) {
 		b.click("[data-move=A]")
 		b.click("[data-move=t]")
 		b.waitFor("schedule === 'At' && location.hash === '#2'")
-		b.eval(nil, "history.back()")
+		b.run("history.back()")
 		b.waitFor("schedule === 'A'")
-		b.call("Page.reload", nil, nil)
+		b.call("Page.reload", nil)
 		b.waitFor("document.readyState === 'complete' && " +
 			"schedule === 'A' && levelNumber === 2")
 		b.click("#levels [aria-current]") // restarts the level
@@ -163,7 +167,7 @@ func TestPage(t *testing.T) {
 	})
 
 	run("a schedule can be shared as a link or a command", func(*testing.T) {
-		b.eval(nil, "localStorage.clear()") // the recipient has no saved progress
+		b.run("localStorage.clear()") // the recipient has no saved progress
 		for i, l := range levels {
 			if breaking := l.Breaking(""); len(breaking) > 0 {
 				b.open(fmt.Sprintf("%s#%d/%s", page, i+1, breaking[0]))
@@ -178,8 +182,8 @@ func TestPage(t *testing.T) {
 	})
 
 	run("without JavaScript there is a picture", func(t *testing.T) {
-		b.setScreen(360, "dark")
-		b.call("Emulation.setScriptExecutionDisabled", object{"value": true}, nil)
+		b.setScreen(phoneWidth, "dark")
+		b.call("Emulation.setScriptExecutionDisabled", object{"value": true})
 		b.open(page)
 		b.waitFor("document.querySelector('#picture').checkVisibility()")
 		b.waitFor("document.querySelector('#picture').textContent.includes('DEL → 1')")
@@ -187,25 +191,31 @@ func TestPage(t *testing.T) {
 	})
 
 	b.t = t
-	require.Empty(t, b.errors)
-	for _, loaded := range b.loaded {
-		require.Regexp(t, "^(file|data):", loaded, "the page must need no network")
+	require.Empty(t, b.exceptions)
+	for _, url := range b.requestedURLs {
+		require.Regexp(t, "^(file|data):", url, "the page must need no network")
 	}
 }
+
+// moveButton returns the selector of a move's button.
+func moveButton(move rune) string { return fmt.Sprintf("[data-move=%c]", move) }
 
 // playAll completes every level in order and checks legibility at each step.
 func (b *browser) playAll(page string, levels []game.Level, press func(selector string)) {
 	b.t.Helper()
 	b.open(page)
-	b.eval(nil, "localStorage.clear()")
+	b.run("localStorage.clear()")
 	b.open(page)
 	for i, l := range levels {
 		b.waitForText("#goal", l.Goal)
 		breaking := l.Breaking("")
-		schedule := append(breaking, l.Complete()...)[0]
-		for j := range schedule {
+		schedule := l.Complete()[0]
+		if len(breaking) > 0 {
+			schedule = breaking[0]
+		}
+		for _, move := range schedule {
 			b.checkLegibility()
-			press(fmt.Sprintf("[data-move=%s]", schedule[j:j+1]))
+			press(moveButton(move))
 			b.waitFor("document.querySelector('#announcement').textContent") // for screen readers
 		}
 		if len(breaking) > 0 {
@@ -221,44 +231,5 @@ func (b *browser) playAll(page string, levels []game.Level, press func(selector 
 			press("#verdict .main")
 		}
 	}
-	b.waitFor("document.querySelectorAll('#levels .done').length === 6")
+	b.waitFor("document.querySelectorAll('#levels .done').length === %v", len(levels))
 }
-
-// waitForText waits until an element has exactly this text.
-func (b *browser) waitForText(selector, text string) {
-	b.t.Helper()
-	b.waitFor("document.querySelector(%s)?.textContent === %s", selector, text)
-}
-
-// checkLegibility fails on low-contrast text and on horizontal overflow.
-func (b *browser) checkLegibility() {
-	b.t.Helper()
-	var problems []string
-	b.eval(&problems, strings.ReplaceAll(legibilityScript, "%", "%%"))
-	require.Empty(b.t, problems)
-}
-
-// legibilityScript applies WCAG's minimum contrast ratio of 4.5.
-const legibilityScript = `(() => {
-	const parts = color => color.match(/[\d.]+/g).map(Number);
-	const light = color => parts(color).slice(0, 3)
-		.map(c => c / 255)
-		.map(c => c <= .04045 ? c / 12.92 : ((c + .055) / 1.055) ** 2.4)
-		.reduce((sum, c, i) => sum + c * [.2126, .7152, .0722][i], 0);
-	const behind = e => {
-		const c = getComputedStyle(e).backgroundColor;
-		return parts(c)[3] === 0 ? behind(e.parentElement) : c;
-	};
-	const root = document.documentElement;
-	const problems = root.scrollWidth > root.clientWidth ? ["the page is wider than the screen"] : [];
-	const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
-	for (let text; text = texts.nextNode();) {
-		const e = text.parentElement;
-		if (!text.data.trim() || !e.checkVisibility() || e.closest(".sr-only")) continue;
-		const [dark, bright] = [light(getComputedStyle(e).color), light(behind(e))]
-			.sort((a, b) => a - b);
-		const contrast = (bright + .05) / (dark + .05);
-		if (contrast < 4.5) problems.push("contrast " + contrast.toFixed(2) + ": " + text.data);
-	}
-	return problems;
-})()`

@@ -3,20 +3,34 @@
 
 const STORAGE_KEY = "break-this-lock";
 const COLUMNS = ["", "A", "B", "C", "Redis"]; // the first column is the time
+const WAIT_MOVE = "t";
+// What a screen reader says for a cell that is only a symbol. The key is the cell's text after
+// withoutBar, so "" stands for a cell that has nothing but the bar.
 const SYMBOL_LABELS = { "": "in the critical section", "‖": "paused", "†": "crashed" };
+// How much help is shown: none, the level's hint, or also the next move.
 const Hint = { NONE: 0, TEXT: 1, MOVE: 2 };
+
+// The least height of the timeline's frame in pixels, during play and when a level opens.
+const MIN_FRAME_HEIGHT = 96;
+const NEW_LEVEL_FRAME_HEIGHT = 240;
+// The animation of checkAll.
+const REVEAL_STEPS = 40;
+const REVEAL_STEP_MS = 40;
 
 // Game state
 
 let levelNumber; // counted from 1
 let level;
-let complete; // the level's complete schedules
+let allSchedules; // the level's complete schedules
 let schedule = ""; // the moves so far, such as "AAtBA"
 let hint = Hint.NONE;
 let showProof = false; // show the verdict even though moves are left
 
-// By level number: the schedules that the player finished, and whether they checked all of them.
-const progress = { ends: {}, all: {} };
+// Saved in localStorage. Both fields are indexed by level number.
+const progress = {
+  ends: {}, // the complete schedules that the player has played
+  all: {}, // whether the player has checked all schedules
+};
 
 function loadProgress() {
   try {
@@ -34,18 +48,21 @@ function saveProgress() {
   }
 }
 
-const current = () => level.states[schedule];
-const after = move => level.states[schedule + move];
+// Queries on the current level and schedule
+
+const currentState = () => level.states[schedule];
+const stateAfter = move => level.states[schedule + move]; // undefined if the move is illegal
 const isBroken = moves => level.states[moves].violation > 0;
-const isBreakable = () => complete.some(isBroken);
-const isInFlight = client => after(client)?.delayed;
+const isBreakable = () => allSchedules.some(isBroken);
+const isInFlight = client => stateAfter(client)?.delayed;
 const lastMover = () => schedule.slice(-1).toUpperCase();
 const otherClient = client => (client === "A" ? "B" : "A");
-const cellsOf = client => current().rows.map(row => level.rows[row][COLUMNS.indexOf(client)]);
+const cellsOf = client =>
+  currentState().rows.map(row => level.rows[row][COLUMNS.indexOf(client)]);
 
 // Returns the schedules that start with prefix and break the lock, shortest first.
-function breaking(prefix) {
-  return complete
+function breakingSchedules(prefix) {
+  return allSchedules
     .filter(moves => moves.startsWith(prefix) && isBroken(moves))
     .sort((a, b) => a.length - b.length);
 }
@@ -57,7 +74,7 @@ function isSolved(number) {
   );
 }
 
-const isDeadEnd = () => isBreakable() && breaking(schedule).length === 0;
+const isDeadEnd = () => isBreakable() && breakingSchedules(schedule).length === 0;
 
 // Navigation
 
@@ -67,57 +84,58 @@ function loadLocation() {
   const [requested, shared] = location.hash.slice(1).split("/");
   levelNumber = levels[requested - 1] ? Number(requested) : 1;
   level = levels[levelNumber - 1];
-  complete = Object.keys(level.states).filter(moves => level.states[moves].final);
-  schedule = [history.state?.schedule, shared, ""].find(moves =>
-    Object.hasOwn(level.states, moves),
-  );
+  allSchedules = Object.keys(level.states).filter(moves => level.states[moves].final);
+  const candidates = [history.state?.schedule, shared, ""];
+  schedule = candidates.find(moves => Object.hasOwn(level.states, moves));
   hint = previous === levelNumber ? Math.min(hint, Hint.TEXT) : Hint.NONE;
   showProof = false;
   hintAtDeadEnd();
   draw();
   if (previous && previous !== levelNumber) {
     $("goal").focus();
-    revealLastRow(240);
+    revealLastRow(NEW_LEVEL_FRAME_HEIGHT);
   }
 }
 
 // Moves to a schedule and adds a history entry, so that the browser's Back button undoes it.
 function goTo(target) {
-  const previousRows = current().rows;
+  const previousRows = currentState().rows;
   history.pushState({ schedule: target }, "", "#" + levelNumber);
   schedule = target;
   hint = Math.min(hint, Hint.TEXT);
   showProof = false;
-  if (current().final) {
-    progress.ends[levelNumber] = [...new Set(progress.ends[levelNumber]).add(schedule)];
+  if (currentState().final) {
+    const played = new Set(progress.ends[levelNumber]);
+    played.add(schedule);
+    progress.ends[levelNumber] = [...played];
     saveProgress();
   }
   hintAtDeadEnd();
   draw(previousRows);
-  if (current().final) $("verdict").focus({ preventScroll: true });
+  if (currentState().final) $("verdict").focus({ preventScroll: true });
   revealLastRow();
 }
 
 // Turns hints on when a client has finished and the level can no longer be won.
 function hintAtDeadEnd() {
-  const clientFinished = /[AB]$/.test(schedule) && !after(lastMover());
+  const clientFinished = /[AB]$/.test(schedule) && !stateAfter(lastMover());
   if (clientFinished && isDeadEnd()) hint = Hint.TEXT;
 }
 
 // Returns to the latest state from which the lock can still be broken.
 function rewind() {
   let prefix = schedule;
-  while (breaking(prefix).length === 0) prefix = prefix.slice(0, -1);
+  while (breakingSchedules(prefix).length === 0) prefix = prefix.slice(0, -1);
   goTo(prefix);
   $("moves").querySelector("[aria-disabled=false]").focus({ preventScroll: true });
 }
 
 // During play the timeline scrolls inside its frame, so that the buttons stay in place. The page
 // scrolls only if the frame would get less than minHeight, and never past the controls.
-function revealLastRow(minHeight = Math.min(96, $("timeline-frame").scrollHeight)) {
+function revealLastRow(minHeight = Math.min(MIN_FRAME_HEIGHT, $("timeline-frame").scrollHeight)) {
   const margin = 8;
   const frame = $("timeline-frame");
-  const final = current().final;
+  const final = currentState().final;
   const available = innerHeight - margin - frame.getBoundingClientRect().top;
   const needed = final ? frame.scrollHeight : minHeight;
   if (!final) frame.style.maxHeight = Math.max(available, needed) + "px";
@@ -130,7 +148,8 @@ function revealLastRow(minHeight = Math.min(96, $("timeline-frame").scrollHeight
 function repositoryURL(path) {
   const owner = location.hostname.match(/^(.+)\.github\.io$/)?.[1];
   if (!owner) return "../../" + path;
-  return `https://github.com/${owner}/${location.pathname.split("/")[1]}/tree/HEAD/${path}`;
+  const repository = location.pathname.split("/")[1];
+  return `https://github.com/${owner}/${repository}/tree/HEAD/${path}`;
 }
 
 // DOM helpers
@@ -153,7 +172,7 @@ const setEnabled = (button, enabled) => button.setAttribute("aria-disabled", !en
 
 // Rendering
 
-function draw(previousRows = current().rows) {
+function draw(previousRows = currentState().rows) {
   drawLevels();
   drawMoves();
   drawVerdict();
@@ -181,7 +200,7 @@ function drawLevels() {
 
 // Returns a move's label, or undefined if the level never offers the move.
 function moveLabel(move) {
-  if (after(move)) return after(move).action;
+  if (stateAfter(move)) return stateAfter(move).action;
   if (move === "A" || move === "B") {
     return cellsOf(move).some(text => text.includes("busy")) ? "found it busy" : "is done";
   }
@@ -190,30 +209,32 @@ function moveLabel(move) {
 }
 
 function drawMoves() {
-  const [solution] = breaking(schedule);
-  $("moves").hidden = current().final;
+  const [solution] = breakingSchedules(schedule);
+  $("moves").hidden = currentState().final;
   for (const button of $("moves").children) {
     const move = button.dataset.move;
     const label = moveLabel(move);
     button.hidden = !label;
     button.textContent = label;
-    if (move !== "t") button.prepend(element("b", "", move.toUpperCase()), " ");
-    if (after(move)?.command) button.append(element("code", "", after(move).command));
+    if (move !== WAIT_MOVE) button.prepend(element("b", "", move.toUpperCase()), " ");
+    if (stateAfter(move)?.command) button.append(element("code", "", stateAfter(move).command));
     button.classList.toggle("hinted", hint === Hint.MOVE && solution?.[schedule.length] === move);
-    setEnabled(button, after(move));
+    setEnabled(button, stateAfter(move));
   }
   drawTools(solution);
 }
 
+// Draws the undo, restart, hint and rewind buttons. solution is the shortest schedule that breaks
+// the lock from here, if there is one.
 function drawTools(solution) {
-  const playing = !current().final && !showProof;
+  const playing = !currentState().final && !showProof;
   const hinting = playing && hint !== Hint.NONE;
   setEnabled($("undo"), schedule);
   setEnabled($("again"), schedule);
   setEnabled($("hint"), hint === Hint.NONE || (solution && hint === Hint.TEXT));
   $("hint").textContent = hinting && solution ? "Show me" : "Hint";
   $("hint").hidden = !playing;
-  $("all").textContent = `Check all ${complete.length} schedules`;
+  $("all").textContent = `Check all ${allSchedules.length} schedules`;
   $("all").hidden = !playing || isSolved(levelNumber) || isBreakable();
   $("back").hidden = !hinting || !isDeadEnd();
   $("tip").textContent = hinting ? hintText(solution) : "";
@@ -236,20 +257,21 @@ function hintText(solution) {
 }
 
 function nextLevelLink() {
-  const next = levels[levelNumber];
+  const next = levels[levelNumber]; // levelNumber counts from 1
   if (!next) return mainLink("Read the course", repositoryURL("README.md"));
   return mainLink(`Level ${levelNumber + 1}: ${next.title}`, "#" + (levelNumber + 1));
 }
 
+// Returns the title, the paragraphs and the main button of the verdict box.
 function verdict() {
-  const total = complete.length;
+  const total = allSchedules.length;
   if (isBroken(schedule)) {
     const played = progress.ends[levelNumber]?.includes(schedule); // false for a shared link
     return {
       title: played ? "You broke it" : "This schedule breaks it",
       texts: [
         level.broken.replaceAll("{1}", lastMover()).replaceAll("{2}", otherClient(lastMover())),
-        `${breaking("").length} of the ${total} schedules end like this. ${level.next}`,
+        `${breakingSchedules("").length} of the ${total} schedules end like this. ${level.next}`,
       ],
       action: played ? nextLevelLink() : mainLink("Try it yourself", "#" + levelNumber),
     };
@@ -293,7 +315,7 @@ function sharePanel() {
 
 function drawVerdict() {
   const box = $("verdict");
-  box.hidden = !current().final && !showProof;
+  box.hidden = !currentState().final && !showProof;
   if (box.hidden) return;
   const { title, texts, action } = verdict();
   box.className = isBroken(schedule) ? "bad" : "";
@@ -305,6 +327,7 @@ function drawVerdict() {
   );
 }
 
+// Removes the bar that marks the critical section.
 const withoutBar = text => text.replace(/^┃ ?/, "");
 
 function timelineCell(text, column) {
@@ -323,6 +346,7 @@ function timelineCell(text, column) {
 
 const timelineRow = (cells, className) => element("tr", className, ...cells.map(timelineCell));
 
+// Returns a row as text for screen readers.
 function spokenRow(row) {
   return level.rows[row]
     .map(withoutBar)
@@ -332,7 +356,7 @@ function spokenRow(row) {
 
 // Rows that are not in previousRows are animated and announced to screen readers.
 function drawTimeline(previousRows) {
-  const state = current();
+  const state = currentState();
   const isNew = (row, i) => row !== previousRows[i];
   const rows = state.rows.map((row, i) => {
     const node = timelineRow(level.rows[row]);
@@ -342,7 +366,7 @@ function drawTimeline(previousRows) {
   });
   if (!schedule) rows.push(timelineRow(["0s", "", "", "", "free"]));
   const inFlight = ["A", "B"].map(client =>
-    isInFlight(client) ? after(client).command + " in flight" : "",
+    isInFlight(client) ? stateAfter(client).command + " in flight" : "",
   );
   if (inFlight.some(Boolean)) rows.push(timelineRow(["", ...inFlight, "", ""], "in-flight"));
   $("rows").replaceChildren(...rows);
@@ -351,14 +375,16 @@ function drawTimeline(previousRows) {
   $("announcement").textContent = state.rows.filter(isNew).map(spokenRow).join(". ");
 }
 
+// Renders a line of the lock's code, marked with the clients whose latest command came from it.
 function codeLine(text, index) {
-  const spans = current().spans || {};
+  const spans = currentState().spans || {};
   const clients = Object.keys(spans).filter(client => {
     const [first, last] = level.spans[spans[client]];
     return first <= index && index <= last;
   });
   const line = element("div", clients.join(" "), element("i", "", clients.join(" ")), text);
-  line.style.setProperty("--tabs", text.search(/[^\t]|$/) + 1); // indents wrapped lines
+  const leadingTabs = text.match(/^\t*/)[0].length;
+  line.style.setProperty("--tabs", leadingTabs + 1); // indents wrapped lines
   if (clients.includes(lastMover())) line.classList.add(isBroken(schedule) ? "violation" : "last");
   line.classList.toggle("pending", clients.some(isInFlight));
   line.classList.toggle(
@@ -388,28 +414,31 @@ function scheduleMarker(moves, revealed) {
 }
 
 function schedulesTitle(allRevealed) {
-  const total = complete.length;
-  if (allRevealed && isBreakable()) return `${breaking("").length} of ${total} schedules break it`;
+  const total = allSchedules.length;
+  if (allRevealed && isBreakable()) {
+    return `${breakingSchedules("").length} of ${total} schedules break it`;
+  }
   if (allRevealed) return `All ${total} schedules are safe`;
-  if (current().final) return `This was one of ${total} schedules`;
-  const left = complete.filter(moves => moves.startsWith(schedule)).length;
+  if (currentState().final) return `This was one of ${total} schedules`;
+  const left = allSchedules.filter(moves => moves.startsWith(schedule)).length;
   return `${left} of ${total} schedules still possible`;
 }
 
 // Reveals the outcome of the first revealCount schedules, and of those that the player finished.
-function drawSchedules(revealCount = isSolved(levelNumber) ? complete.length : 0) {
-  const played = new Set(progress.ends[levelNumber]).add(schedule);
-  const allRevealed = revealCount === complete.length;
-  const position = complete.indexOf(schedule) + 1;
+function drawSchedules(revealCount = isSolved(levelNumber) ? allSchedules.length : 0) {
+  const played = new Set(progress.ends[levelNumber]);
+  played.add(schedule);
+  const allRevealed = revealCount === allSchedules.length;
+  const position = allSchedules.indexOf(schedule) + 1;
   const outcome = isBroken(schedule) ? "breaks the lock" : "is safe";
-  $("runs").replaceChildren(
-    ...complete.map((moves, i) => scheduleMarker(moves, i < revealCount || played.has(moves))),
-  );
+  const isRevealed = (moves, i) => i < revealCount || played.has(moves);
+  const markers = allSchedules.map((moves, i) => scheduleMarker(moves, isRevealed(moves, i)));
+  $("runs").replaceChildren(...markers);
   Object.assign($("runs"), {
     role: allRevealed ? "slider" : "img",
     tabIndex: allRevealed ? 0 : -1,
     ariaValueMin: 1,
-    ariaValueMax: complete.length,
+    ariaValueMax: allSchedules.length,
     ariaValueNow: position,
     ariaValueText: position ? `schedule ${position} ${outcome}` : "none",
   });
@@ -424,15 +453,15 @@ function drawSchedules(revealCount = isSolved(levelNumber) ? complete.length : 0
 // Reveals all schedules in an animation, counting them on the button, and then shows the proof.
 function checkAll({ currentTarget: button }) {
   const startedIn = levelNumber;
-  const total = complete.length;
+  const total = allSchedules.length;
   let revealed = matchMedia("(prefers-reduced-motion: reduce)").matches ? total : 0;
   const step = () => {
     if (startedIn !== levelNumber || progress.all[levelNumber]) return; // left, or clicked twice
     if (revealed < total) {
-      revealed = Math.min(total, revealed + Math.ceil(total / 40));
+      revealed = Math.min(total, revealed + Math.ceil(total / REVEAL_STEPS));
       drawSchedules(revealed);
       button.textContent = `${revealed} of ${total} are safe`;
-      setTimeout(step, 40);
+      setTimeout(step, REVEAL_STEP_MS);
       return;
     }
     progress.all[levelNumber] = true;
@@ -446,7 +475,7 @@ function checkAll({ currentTarget: button }) {
 
 for (const button of $("moves").children) {
   button.onclick = () => {
-    if (after(button.dataset.move)) goTo(schedule + button.dataset.move);
+    if (stateAfter(button.dataset.move)) goTo(schedule + button.dataset.move);
   };
 }
 $("undo").onclick = () => {
@@ -464,7 +493,7 @@ $("back").onclick = rewind;
 $("runs").onkeydown = event => {
   const direction = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
   if (!direction || !isSolved(levelNumber)) return;
-  const target = complete[complete.indexOf(schedule) + direction];
+  const target = allSchedules[allSchedules.indexOf(schedule) + direction];
   if (!target) return;
   event.preventDefault(); // do not scroll
   goTo(target);
