@@ -97,10 +97,15 @@ const (
 )
 
 func (a Adapter) declares(c capability) bool {
-	return map[capability]bool{
-		renews:      a.Renews,
-		reportsLoss: a.ReportsLoss,
-		extends:     a.Extends,
-		reentrant:   a.Reentrant,
-	}[c]
+	switch c {
+	case renews:
+		return a.Renews
+	case reportsLoss:
+		return a.ReportsLoss
+	case extends:
+		return a.Extends
+	case reentrant:
+		return a.Reentrant
+	}
+	return false
 }

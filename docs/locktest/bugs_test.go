@@ -39,7 +39,8 @@ func TestScenariosFindTheirBugs(t *testing.T) {
 }
 
 func TestTimelineAbbreviatesScripts(t *testing.T) {
-	report := resultOf(t, locktest.Adapter{New: counterLock, Renews: true}, "WorkOutlivesTTL").Report
+	adapter := locktest.Adapter{New: counterLock, Renews: true}
+	report := resultOf(t, adapter, "WorkOutlivesTTL").Report
 	assert.Contains(t, report, "EVALSHA → NOSCRIPT")
 	assert.NotContains(t, report, "Please use EVAL")
 }
@@ -55,12 +56,14 @@ func resultOf(t *testing.T, adapter locktest.Adapter, scenario string) locktest.
 
 type lockFunc func(context.Context, locktest.Env) (locktest.Lock, error)
 
+// stateless returns an Adapter.New for a lock that keeps no state between acquisitions.
 func stateless(tryLock lockFunc) func(locktest.Env) locktest.TryLock {
 	return func(env locktest.Env) locktest.TryLock {
 		return func(ctx context.Context) (locktest.Lock, error) { return tryLock(ctx, env) }
 	}
 }
 
+// chapter returns an Adapter.New for a chapter's lock.
 func chapter(number string) func(locktest.Env) locktest.TryLock {
 	ch, _ := locks.ByNumber(number)
 	return stateless(func(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
@@ -72,6 +75,7 @@ func chapter(number string) func(locktest.Env) locktest.TryLock {
 	})
 }
 
+// existsThenSet checks and sets the key in two commands.
 func existsThenSet(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
 	if env.Redis.Exists(ctx, env.Name).Val() == 1 {
 		return locktest.Lock{}, errBusy
@@ -80,6 +84,7 @@ func existsThenSet(ctx context.Context, env locktest.Env) (locktest.Lock, error)
 	return locktest.Lock{Unlock: unlock}, env.Redis.Set(ctx, env.Name, 1, env.TTL).Err()
 }
 
+// failOpen treats a Redis error as success.
 func failOpen(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
 	lock, err := counterLock(env)(ctx)
 	if err != nil && !errors.Is(err, redis.Nil) {
@@ -88,11 +93,13 @@ func failOpen(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
 	return lock, err
 }
 
+// noRollback reports a cancellation, but keeps the key that it has set.
 func noRollback(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
 	lock, err := counterLock(env)(ctx)
 	return lock, errors.Join(err, ctx.Err())
 }
 
+// getThenExpire renews once, and checks the token in a separate command.
 func getThenExpire(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
 	lock, err := counterLock(env)(ctx)
 	if err != nil {

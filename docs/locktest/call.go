@@ -19,6 +19,7 @@ type call struct {
 	crash string // set if the function did not return normally
 }
 
+// start runs fn until it returns or blocks.
 func (tr *trial) start(name string, fn func() error) *call {
 	c := &call{trial: tr, name: name, done: make(chan struct{})}
 	go func() {
@@ -46,7 +47,8 @@ func (c *call) await() (problem string) {
 		synctest.Wait()
 		return c.crash
 	case <-time.After(timeout):
-		return fmt.Sprintf("%s blocks: it did not return within %v of virtual time", c.name, timeout)
+		return fmt.Sprintf("%s blocks: it did not return within %v of virtual time",
+			c.name, timeout)
 	}
 }
 

@@ -26,8 +26,9 @@ func TestNoFalseAlarms(t *testing.T) {
 		"counter":     {New: counterLock, Extends: true},
 		"hash":        {New: hashLock, Renews: true, ReportsLoss: true},
 	} {
-		for _, adapter.TTL = range []time.Duration{time.Second, 30 * time.Second, time.Hour} {
-			t.Run(fmt.Sprint(name, "/", adapter.TTL), func(t *testing.T) { locktest.Test(t, adapter) })
+		for _, ttl := range []time.Duration{time.Second, 30 * time.Second, time.Hour} {
+			adapter.TTL = ttl
+			t.Run(fmt.Sprint(name, "/", ttl), func(t *testing.T) { locktest.Test(t, adapter) })
 		}
 	}
 }
@@ -73,7 +74,7 @@ func counterLock(env locktest.Env) locktest.TryLock {
 		run := func(ctx context.Context, script *redis.Script, ttl time.Duration) error {
 			return script.Run(ctx, env.Redis, []string{env.Name}, token, ttl.Milliseconds()).Err()
 		}
-		return locktest.Lock{
+		lock := locktest.Lock{
 			Unlock: func(ctx context.Context) error {
 				return run(context.WithoutCancel(ctx), expireIfHeld, 0)
 			},
@@ -83,13 +84,15 @@ func counterLock(env locktest.Env) locktest.TryLock {
 				}
 				return run(ctx, expireIfHeld, ttl)
 			},
-		}, run(ctx, setIfFree, env.TTL)
+		}
+		return lock, run(ctx, setIfFree, env.TTL)
 	}
 }
 
 const (
 	hashRenew = `
-		return redis.call('HEXISTS', KEYS[1], ARGV[1]) == 1 and redis.call('PEXPIRE', KEYS[1], ARGV[2])`
+		return redis.call('HEXISTS', KEYS[1], ARGV[1]) == 1
+			and redis.call('PEXPIRE', KEYS[1], ARGV[2])`
 	hashAcquire = `
 		if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('HSET', KEYS[1], ARGV[1], 1) end` +
 		hashRenew
@@ -108,7 +111,8 @@ func hashLock(env locktest.Env) locktest.TryLock {
 			mu.Lock()
 			defer mu.Unlock()
 			sent := time.Now()
-			err := env.Redis.Eval(ctx, script, []string{env.Name}, token, env.TTL.Milliseconds()).Err()
+			keys := []string{env.Name}
+			err := env.Redis.Eval(ctx, script, keys, token, env.TTL.Milliseconds()).Err()
 			if err == nil {
 				deadline.Reset(validity - time.Since(sent))
 			}

@@ -25,7 +25,7 @@ func (l *link) configure(opts *redis.Options) {
 		if err != nil {
 			return nil, err
 		}
-		return linkConn{conn, l}, nil
+		return linkConn{Conn: conn, link: l}, nil
 	}
 }
 

@@ -39,10 +39,12 @@ func retrying(pause time.Duration) locktest.Adapter {
 	return locktest.Adapter{New: stateless(tryLock)}
 }
 
+// returning returns a lock whose every attempt returns an empty Lock and err.
 func returning(err error) locktest.Adapter {
-	return locktest.Adapter{New: stateless(func(context.Context, locktest.Env) (locktest.Lock, error) {
+	tryLock := func(context.Context, locktest.Env) (locktest.Lock, error) {
 		return locktest.Lock{}, err
-	})}
+	}
+	return locktest.Adapter{New: stateless(tryLock)}
 }
 
 func TestUnusableAdapter(t *testing.T) {
@@ -111,7 +113,8 @@ func TestLocalGateSkipsTokenReuse(t *testing.T) {
 			return work(ctx)
 		})
 	}
-	assert.Equal(t, locktest.Skipped, resultOf(t, locktest.Adapter{New: gated}, "TokenReuse").Status)
+	result := resultOf(t, locktest.Adapter{New: gated}, "TokenReuse")
+	assert.Equal(t, locktest.Skipped, result.Status)
 }
 
 func TestCleanupStopsBackgroundGoroutine(t *testing.T) {

@@ -79,7 +79,7 @@ func (p *process) startAcquire(tryLock TryLock) *attempt {
 // tryAcquire makes an attempt that no fault interferes with.
 func (p *process) tryAcquire() bool {
 	// Distinct instants keep the timeline readable, and tokens that are timestamps unique.
-	p.trial.sleep(p.trial.step())
+	p.trial.sleep(p.trial.tick())
 	at := p.startAcquire(p.tryLock)
 	start := time.Now()
 	ok := at.acquired()
@@ -97,7 +97,8 @@ func (p *process) acquire() *attempt {
 	ok := p.tryAcquire()
 	at := p.attempts[len(p.attempts)-1]
 	if !ok {
-		p.trial.abort(fmt.Sprintf("%s cannot acquire a lock that should be free: %v", p.Name(), at.err))
+		p.trial.abort(fmt.Sprintf("%s cannot acquire a lock that should be free: %v",
+			p.Name(), at.err))
 	}
 	return at
 }
@@ -118,7 +119,7 @@ func (p *process) expectFree() {
 
 // startRelease calls Unlock without waiting for the result.
 func (p *process) startRelease(at *attempt) *call {
-	p.trial.sleep(p.trial.step())
+	p.trial.sleep(p.trial.tick())
 	at.released = true
 	p.record(sim.Event{Kind: sim.Leave})
 	return p.trial.start("Unlock", func() error { return at.lock.Unlock(p.ctx) })
@@ -127,8 +128,9 @@ func (p *process) startRelease(at *attempt) *call {
 // release ignores Unlock's error, because the scenarios judge a release by its effect.
 func (p *process) release(at *attempt) { _ = p.startRelease(at).result() }
 
+// startExtend calls Extend without waiting for the result.
 func (p *process) startExtend(at *attempt, ttl time.Duration) *call {
-	p.trial.sleep(p.trial.step())
+	p.trial.sleep(p.trial.tick())
 	return p.trial.start("Extend", func() error { return at.lock.Extend(p.ctx, ttl) })
 }
 
@@ -159,6 +161,7 @@ func (p *process) reconnect() {
 	p.link.dropping.Store(false)
 }
 
+// note adds a row to the timeline.
 func (p *process) note(text string) { p.record(sim.Event{Kind: sim.Fault, Text: text}) }
 
 func (p *process) record(e sim.Event) {
@@ -176,23 +179,29 @@ func (p *process) exit() {
 // cleanUp gives the lock every chance to stop its goroutines.
 func (p *process) cleanUp() {
 	tr := p.trial
-	returns := func(c *call) bool {
-		problem := c.await()
-		if problem != "" {
-			tr.setResult(Errored, "after the scenario, with Env.Redis closed, "+problem)
-		}
-		return problem == ""
-	}
 	p.cancel()
 	for _, at := range slices.Backward(p.attempts) {
-		if returns(at.call) && at.err == nil && !at.released {
-			returns(tr.start("Unlock", func() error { return at.lock.Unlock(p.ctx) }))
+		if !tr.awaitCleanup(at.call) {
+			continue
+		}
+		if at.err == nil && !at.released {
+			tr.awaitCleanup(tr.start("Unlock", func() error { return at.lock.Unlock(p.ctx) }))
 		}
 	}
 	for _, cleanup := range slices.Backward(p.cleanups) {
-		returns(tr.start("a cleanup function", func() error {
+		tr.awaitCleanup(tr.start("a cleanup function", func() error {
 			cleanup()
 			return nil
 		}))
 	}
+}
+
+// awaitCleanup waits for a call after the scenario has ended, and reports whether it returned.
+// If it blocks or panics, the trial's result is an error.
+func (tr *trial) awaitCleanup(c *call) bool {
+	if problem := c.await(); problem != "" {
+		tr.setResult(Errored, "after the scenario, with Env.Redis closed, "+problem)
+		return false
+	}
+	return true
 }

@@ -8,6 +8,7 @@ import (
 
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/term"
 )
 
 // The properties that a lock can violate.
@@ -28,6 +29,7 @@ func (tr *trial) abort(reason string) {
 	tr.stop(Errored, tr.timeline("error", "the scenario could not be carried out")+reason)
 }
 
+// stop ends the scenario's goroutine, so it does not return.
 func (tr *trial) stop(status Status, report string) {
 	tr.setResult(status, report)
 	runtime.Goexit()
@@ -49,13 +51,14 @@ func (tr *trial) timeline(verdict, why string) string {
 		return verdict + ": " + why + "\n"
 	}
 	history.Clients = slices.DeleteFunc(history.Clients, func(name string) bool {
-		return !slices.ContainsFunc(history.Events, func(e sim.Event) bool { return e.Client == name })
+		byClient := func(e sim.Event) bool { return e.Client == name }
+		return !slices.ContainsFunc(history.Events, byClient)
 	})
 	for i := range history.Events {
 		abbreviateScript(&history.Events[i])
 	}
 	finding := sim.Finding{Verdict: sim.Verdict(verdict), Event: len(history.Events) - 1, Why: why}
-	return timeline.Render(history, finding, false)
+	return timeline.Render(history, finding, term.NoColour)
 }
 
 // abbreviateScript drops a script's arguments, which are random and too wide for a lane.

@@ -61,7 +61,7 @@ func cancelledDuringAcquire(tr *trial) {
 	attempt := tr.a.startAcquire(tr.a.tryLock)
 	tr.awaitFault(attempt.done)
 	tr.a.cancelContext()
-	tr.sleep(tr.step() / 10)
+	tr.sleep(tr.tick() / 10)
 	tr.a.Resume()
 	if !attempt.acquired() {
 		tr.b.expectFree()

@@ -20,7 +20,7 @@ func lateExtend(tr *trial) {
 func lateRenewal(tr *trial) {
 	tr.a.acquire()
 	tr.a.PauseBefore(tr.faultPoint())
-	tr.awaitFault(tr.a.ctx.Done())
+	tr.awaitBackgroundFault()
 	expectNoForeignRenewal(tr)
 }
 
@@ -82,8 +82,8 @@ func partitionedHolder(tr *trial) {
 func slowReply(tr *trial) {
 	tr.a.PauseAfter(tr.faultPoint())
 	attempt := tr.a.startAcquire(tr.a.tryLock)
-	tr.awaitFault(tr.a.ctx.Done())
-	tr.sleep(2 * tr.step())
+	tr.awaitBackgroundFault()
+	tr.sleep(2 * tr.tick())
 	tr.a.dropRequests()
 	tr.a.Resume()
 	if attempt.acquired() {

@@ -71,6 +71,7 @@ func (tr *trial) run(t *testing.T) error {
 	}
 }
 
+// simulate sets up the world and runs the scenario's steps in it.
 func (tr *trial) simulate(w *sim.World) {
 	tr.world = w
 	tr.redis = w.Node("Redis")
@@ -120,7 +121,7 @@ func (tr *trial) awaitFault(done <-chan struct{}) {
 	case <-done:
 		synctest.Wait()
 		tr.faultFired = len(tr.faults) > 0
-	case <-time.After(tr.ttl - tr.step()):
+	case <-time.After(tr.ttl - tr.tick()):
 	}
 	synctest.Wait()
 	if tr.faultFired {
@@ -132,13 +133,19 @@ func (tr *trial) awaitFault(done <-chan struct{}) {
 	tr.stop(Passed, "")
 }
 
-// step is the time between two actions of a scenario: one second with the default TTL.
-func (tr *trial) step() time.Duration { return tr.ttl / 30 }
+// awaitBackgroundFault is awaitFault for a command that may belong to no call, such as a renewal.
+func (tr *trial) awaitBackgroundFault() {
+	never := make(chan struct{})
+	tr.awaitFault(never)
+}
+
+// tick is the time between two actions of a scenario: one second with the default TTL.
+func (tr *trial) tick() time.Duration { return tr.ttl / 30 }
 
 func (tr *trial) sleep(d time.Duration) { tr.world.At(tr.world.Now() + d) }
 
 // outlastTTL sleeps until a key that was written just now has expired, with some slack.
-func (tr *trial) outlastTTL() { tr.sleep(tr.ttl + 4*tr.step()) }
+func (tr *trial) outlastTTL() { tr.sleep(tr.ttl + 4*tr.tick()) }
 
 // takeOver lets the holder's key expire and has next try to acquire the lock. A watchdog prevents
 // normal expiry, so in that case the server's clock jumps.
