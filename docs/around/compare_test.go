@@ -7,6 +7,7 @@ import (
 	"example.com/redislock/internal/story"
 )
 
+// dir is this package's directory, relative to the repository's root.
 const dir = "docs/around"
 
 // onTwoServers runs handler on server A at 0 s and on server B at 1.5 s.

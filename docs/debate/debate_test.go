@@ -31,7 +31,8 @@ func TestDelayedRestart(t *testing.T) {
 			w.At(time.Second)
 			nodes[2].Crash()
 			w.At(time.Second + downtime)
-			nodes[2].Restart(false)
+			const withData = false
+			nodes[2].Restart(withData)
 			w.At(2*time.Second + downtime)
 			b.acquire()
 			require.Positive(t, b.validity, "N3, N4 and N5 vote for B")

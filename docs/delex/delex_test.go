@@ -32,7 +32,7 @@ func unlock(c *sim.Client) (err error) {
 }
 
 // Chapter 02's race: A's release arrives after B has acquired the lock, and deletes nothing.
-func TestDelexSparesTheNextHolder(t *testing.T) {
+func TestLateDelexKeepsTheNextHoldersKey(t *testing.T) {
 	h := timeline.Run(t, func(w *sim.World) {
 		n := w.Node("Redis")
 		a, b, c := w.Client("A", n), w.Client("B", n), w.Client("C", n)
@@ -69,7 +69,7 @@ func TestDelexCannotDistinguishExpiredFromStolen(t *testing.T) {
 }
 
 // After a lost reply, go-redis retries and finds no key, so a successful release reports a loss.
-func TestDelexResentLooksLikeALoss(t *testing.T) {
+func TestRetriedDelexReportsALoss(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		n := w.Node("Redis")
 		a, b := w.Client("A", n), w.Client("B", n)

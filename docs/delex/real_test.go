@@ -12,7 +12,7 @@ import (
 )
 
 // Each conditional command affects the key only if the token matches.
-func TestComparingCommands(t *testing.T) {
+func TestConditionalCommands(t *testing.T) {
 	rdb := redistest.Start(t).Client(t)
 	tests := []struct {
 		name   string

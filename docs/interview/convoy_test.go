@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog"
@@ -17,9 +18,10 @@ import (
 // longer, because the lock sits idle while every waiter is backing off.
 func TestConvoy(t *testing.T) {
 	const workers, work = 50, 2 * time.Millisecond
-	var last time.Duration
+	var total time.Duration
 	timeline.Run(t, func(w *sim.World) {
-		n, start := w.Node("Redis"), time.Now()
+		n := w.Node("Redis")
+		start := time.Now()
 		done := make(chan time.Duration, workers)
 		for i := range workers {
 			c := w.Client(fmt.Sprintf("W%d", i+1), n)
@@ -29,17 +31,15 @@ func TestConvoy(t *testing.T) {
 					time.Sleep(work) // virtual
 					return nil
 				})
-				if err != nil {
-					t.Error(err)
-				}
+				assert.NoError(t, err)
 				done <- time.Since(start)
 			})
 		}
 		w.At(time.Minute)
 		for range workers {
-			last = max(last, <-done)
+			total = max(total, <-done)
 		}
 	})
-	fmt.Fprintf(t.Output(), "%v of work took %v\n", workers*work, last.Round(10*time.Millisecond))
-	require.Greater(t, last, 2*workers*work)
+	fmt.Fprintf(t.Output(), "%v of work took %v\n", workers*work, total.Round(10*time.Millisecond))
+	require.Greater(t, total, 2*workers*work)
 }

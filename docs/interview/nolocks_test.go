@@ -29,16 +29,19 @@ func TestNightlyJob(t *testing.T) {
 			job()
 		}
 	}
-	for name, c := range map[string]struct {
-		do       func(ctx context.Context, rdb redis.UniversalClient, pod string, job func())
-		duration time.Duration
-		runs     int32
+	const short, long = 50 * time.Millisecond, 300 * time.Millisecond
+	tests := []struct {
+		name     string
+		guard    func(ctx context.Context, rdb redis.UniversalClient, pod string, job func())
+		jobTime  time.Duration
+		wantRuns int32
 	}{
-		"lock, job of 300 ms":  {locked, 300 * time.Millisecond, 1},
-		"lock, job of 50 ms":   {locked, 50 * time.Millisecond, 3},
-		"record, job of 50 ms": {recorded, 50 * time.Millisecond, 1},
-	} {
-		t.Run(name, func(t *testing.T) {
+		{name: "lock, job of 300 ms", guard: locked, jobTime: long, wantRuns: 1},
+		{name: "lock, job of 50 ms", guard: locked, jobTime: short, wantRuns: 3},
+		{name: "record, job of 50 ms", guard: recorded, jobTime: short, wantRuns: 1},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
 			var runs atomic.Int32
 			timeline.Show(t, func(w *sim.World) {
 				n := w.Node("Redis")
@@ -46,15 +49,15 @@ func TestNightlyJob(t *testing.T) {
 					p := w.Client(pod, n)
 					w.At(time.Duration(i) * 100 * time.Millisecond)
 					p.Then(func() {
-						c.do(context.Background(), p.Redis(), pod, func() {
+						tt.guard(context.Background(), p.Redis(), pod, func() {
 							runs.Add(1)
-							time.Sleep(c.duration) // virtual
+							time.Sleep(tt.jobTime) // virtual
 						})
 					})
 				}
 				w.At(time.Second)
 			})
-			require.Equal(t, c.runs, runs.Load())
+			require.Equal(t, tt.wantRuns, runs.Load())
 		})
 	}
 }

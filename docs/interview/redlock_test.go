@@ -27,6 +27,7 @@ func startNodes(w *sim.World, n int) (clients []*redis.Client) {
 }
 
 func TestMinimalRedlock(t *testing.T) {
+	hang := (*sim.Node).Hang
 	heldByB := func(node *sim.Node) { node.Set(key, "B", ttl) }
 	tests := []struct {
 		name          string
@@ -35,13 +36,22 @@ func TestMinimalRedlock(t *testing.T) {
 		ttl           time.Duration
 		wantErr       error
 	}{
-		{"all healthy", 5, 0, nil, ttl, nil},
-		{"minority hangs", 5, 2, (*sim.Node).Hang, ttl, nil},
-		{"minority busy", 5, 2, heldByB, ttl, nil},
-		{"majority hangs", 5, 3, (*sim.Node).Hang, ttl, errNoQuorum},
-		{"majority busy", 5, 3, heldByB, ttl, errNoQuorum},
-		{"half is not a majority", 4, 2, heldByB, ttl, errNoQuorum},
-		{"validity used up", 5, 1, (*sim.Node).Hang, 40 * time.Millisecond, errNoQuorum},
+		{name: "all healthy", nodes: 5, ttl: ttl},
+		{name: "minority hangs", nodes: 5, faulty: 2, fault: hang, ttl: ttl},
+		{name: "minority busy", nodes: 5, faulty: 2, fault: heldByB, ttl: ttl},
+		{name: "majority hangs", nodes: 5, faulty: 3, fault: hang, ttl: ttl, wantErr: errNoQuorum},
+		{
+			name:  "majority busy",
+			nodes: 5, faulty: 3, fault: heldByB, ttl: ttl, wantErr: errNoQuorum,
+		},
+		{
+			name:  "half is not a majority",
+			nodes: 4, faulty: 2, fault: heldByB, ttl: ttl, wantErr: errNoQuorum,
+		},
+		{
+			name:  "validity used up",
+			nodes: 5, faulty: 1, fault: hang, ttl: 40 * time.Millisecond, wantErr: errNoQuorum,
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -56,7 +66,7 @@ func TestMinimalRedlock(t *testing.T) {
 				assert.ErrorIs(t, err, tt.wantErr)
 				assert.LessOrEqual(t, time.Since(start), 100*time.Millisecond)
 				if err == nil {
-					assert.Equal(t, 29698*time.Millisecond, deadline.Sub(start))
+					assert.Equal(t, validity, deadline.Sub(start))
 					_, _, err = lockQuorum(ctx, clients, key, tt.ttl)
 					assert.ErrorIs(t, err, errNoQuorum, "a second client is excluded")
 					assert.True(t, unlockQuorum(ctx, clients, key, token))

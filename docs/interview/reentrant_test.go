@@ -7,15 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// noError returns a function that unwraps a (bool, error) result and fails t on an error.
-func noError(t *testing.T) func(bool, error) bool {
-	return func(ok bool, err error) bool {
-		t.Helper()
-		require.NoError(t, err)
-		return ok
-	}
-}
-
 func TestMinimalReentrant(t *testing.T) {
 	ctx, must := t.Context(), noError(t)
 	server, rdb := connect(t)

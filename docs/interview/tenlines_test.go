@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
@@ -14,36 +13,24 @@ import (
 	"example.com/redislock/internal/sim/timeline"
 )
 
-const (
-	key = "lock:order:1"
-	ttl = 30 * time.Second
-)
-
-func connect(t *testing.T) (*miniredis.Miniredis, *redis.Client) {
-	server := miniredis.RunT(t)
-	rdb := redis.NewClient(&redis.Options{Addr: server.Addr()})
-	t.Cleanup(func() { require.NoError(t, rdb.Close()) })
-	return server, rdb
-}
-
 // The ten-line lock excludes other clients, expires, and never releases another client's lock.
 func TestTenLines(t *testing.T) {
 	ctx := t.Context()
 	server, rdb := connect(t)
 
-	a, err := lock(ctx, rdb, key)
+	tokenA, err := lock(ctx, rdb, key)
 	require.NoError(t, err)
 	_, err = lock(ctx, rdb, key)
 	require.ErrorIs(t, err, redis.Nil, "A holds the lock")
 
-	server.FastForward(30 * time.Second)
-	b, err := lock(ctx, rdb, key)
+	server.FastForward(ttl)
+	tokenB, err := lock(ctx, rdb, key)
 	require.NoError(t, err, "A's lease has expired")
-	released, err := unlock(ctx, rdb, key, a)
+	released, err := unlock(ctx, rdb, key, tokenA)
 	require.NoError(t, err)
 	require.False(t, released, "A learns that it lost the lock")
 
-	released, err = unlock(ctx, rdb, key, b)
+	released, err = unlock(ctx, rdb, key, tokenB)
 	require.NoError(t, err)
 	require.True(t, released, "B still held the lock")
 	require.False(t, server.Exists(key))

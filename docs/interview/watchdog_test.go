@@ -16,31 +16,54 @@ import (
 // The work lasts for 95 s, and each fault begins at 12 s, after the first renewal.
 func TestMinimalWatchdog(t *testing.T) {
 	const work = 95 * time.Second
+	const firstRenewal, secondRenewal = 10 * time.Second, 20 * time.Second
 	tests := []struct {
 		name     string
 		fault    func(*sim.World, *sim.Node)
 		wantStop time.Duration
 		wantErr  error
 	}{
-		{"work outlives the TTL", func(*sim.World, *sim.Node) {}, work, nil},
-		{"one renewal fails", func(w *sim.World, node *sim.Node) {
-			node.Refuse("ERR unavailable")
-			w.At(25 * time.Second)
-			node.Accept()
-		}, work, nil},
-		{"Redis hangs", func(_ *sim.World, node *sim.Node) {
-			node.Hang()
-		}, 39698 * time.Millisecond, errLockLost},
-		{"key is deleted", func(_ *sim.World, node *sim.Node) {
-			node.Delete(key)
-		}, 20 * time.Second, errLockLost},
-		{"another client holds the key", func(_ *sim.World, node *sim.Node) {
-			node.Set(key, "B", ttl)
-		}, 20 * time.Second, errLockLost},
-		{"key is deleted after the last renewal", func(w *sim.World, node *sim.Node) {
-			w.At(92 * time.Second)
-			node.Delete(key)
-		}, work, errLockLost},
+		{
+			name:     "work outlives the TTL",
+			fault:    func(*sim.World, *sim.Node) {},
+			wantStop: work,
+		},
+		{
+			name: "one renewal fails",
+			fault: func(w *sim.World, node *sim.Node) {
+				node.Refuse("ERR unavailable")
+				w.At(25 * time.Second)
+				node.Accept()
+			},
+			wantStop: work,
+		},
+		{
+			name:     "Redis hangs",
+			fault:    func(_ *sim.World, node *sim.Node) { node.Hang() },
+			wantStop: firstRenewal + validity,
+			wantErr:  errLockLost,
+		},
+		{
+			name:     "key is deleted",
+			fault:    func(_ *sim.World, node *sim.Node) { node.Delete(key) },
+			wantStop: secondRenewal,
+			wantErr:  errLockLost,
+		},
+		{
+			name:     "another client holds the key",
+			fault:    func(_ *sim.World, node *sim.Node) { node.Set(key, "B", ttl) },
+			wantStop: secondRenewal,
+			wantErr:  errLockLost,
+		},
+		{
+			name: "key is deleted after the last renewal",
+			fault: func(w *sim.World, node *sim.Node) {
+				w.At(92 * time.Second)
+				node.Delete(key)
+			},
+			wantStop: work,
+			wantErr:  errLockLost,
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -19,8 +19,6 @@ import (
 	"example.com/redislock/internal/sim/timeline"
 )
 
-var background = context.Background()
-
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestOrderLockTranslatesErrors(t *testing.T) {
@@ -77,7 +75,8 @@ func TestOrderLockReportsLoss(t *testing.T) {
 		a := w.Client("A", n)
 		var err error
 		a.Do(func() {
-			err = withOrderLock(background, lock.New(a.Redis()), func(ctx context.Context) error {
+			locker := lock.New(a.Redis())
+			err = withOrderLock(context.Background(), locker, func(ctx context.Context) error {
 				<-ctx.Done()
 				return ctx.Err()
 			})
@@ -107,10 +106,11 @@ func TestLogged(t *testing.T) {
 		locker := lock.New(a.Redis(), lock.WithHolder("pod-7"))
 		var err error
 		a.Do(func() {
-			err = locker.Do(background, "order:1", 30*time.Second, logged(func(context.Context) error {
+			work := func(context.Context) error {
 				time.Sleep(time.Minute) // ignores cancellation
 				return nil
-			}))
+			}
+			err = locker.Do(context.Background(), "order:1", 30*time.Second, logged(work))
 		})
 		w.At(5 * time.Second)
 		token := n.Value("lock:order:1")
@@ -135,7 +135,8 @@ func TestShortWaitReportsLossDuringPartition(t *testing.T) {
 		a := w.Client("A", w.Node("Redis"))
 		var err error
 		a.Do(func() {
-			err = withShortWait(background, lock.New(a.Redis()), func(ctx context.Context) error {
+			locker := lock.New(a.Redis())
+			err = withShortWait(context.Background(), locker, func(ctx context.Context) error {
 				<-ctx.Done()
 				return ctx.Err()
 			})
@@ -151,24 +152,32 @@ func TestShortWaitDoesNotLimitTheWork(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		n := w.Node("Redis")
 		a, b := w.Client("A", n), w.Client("B", n)
-		var first, second, lost error
+		var errA, errB, errLost error
 		a.Do(func() {
-			first = withShortWait(background, lock.New(a.Redis()), func(ctx context.Context) error {
-				require.Equal(t, "order:1", lock.FromContext(ctx).Key(), "logged needs it")
+			locker := lock.New(a.Redis())
+			errA = withShortWait(context.Background(), locker, func(ctx context.Context) error {
+				require.Equal(t, "order:1", lock.FromContext(ctx).Key(), "the context has the lock")
 				time.Sleep(time.Minute) // virtual
 				return ctx.Err()
 			})
 		})
 		w.At(10 * time.Millisecond)
-		b.Do(func() { second = withShortWait(background, lock.New(b.Redis()), nil) })
+		b.Do(func() {
+			locker := lock.New(b.Redis())
+			errB = withShortWait(context.Background(), locker, func(context.Context) error {
+				t.Error("B's work ran while A held the lock")
+				return nil
+			})
+		})
 		w.At(2 * time.Second)
-		require.ErrorIs(t, second, lock.ErrNotAcquired)
-		require.ErrorIs(t, second, context.DeadlineExceeded)
+		require.ErrorIs(t, errB, lock.ErrNotAcquired)
+		require.ErrorIs(t, errB, context.DeadlineExceeded)
 		w.At(2 * time.Minute)
-		require.NoError(t, first)
+		require.NoError(t, errA)
 
 		a.Do(func() {
-			lost = withShortWait(background, lock.New(a.Redis()), func(ctx context.Context) error {
+			locker := lock.New(a.Redis())
+			errLost = withShortWait(context.Background(), locker, func(ctx context.Context) error {
 				<-ctx.Done()
 				return context.Cause(ctx)
 			})
@@ -176,6 +185,6 @@ func TestShortWaitDoesNotLimitTheWork(t *testing.T) {
 		w.At(2*time.Minute + time.Second)
 		n.Delete("lock:order:1")
 		w.At(3 * time.Minute)
-		require.ErrorIs(t, lost, lock.ErrLockLost)
+		require.ErrorIs(t, errLost, lock.ErrLockLost)
 	})
 }

@@ -11,7 +11,7 @@ import (
 	lock "example.com/redislock/07-failover-demo"
 )
 
-const name = "order:1"
+const lockName = "order:1"
 
 type fixture struct {
 	servers  []*miniredis.Miniredis
@@ -36,17 +36,18 @@ func newFixture(t *testing.T, counters ...string) fixture {
 	f.to, err = lock.New(f.nodes, timeout, lock.WithKeyPrefix("shop:"))
 	require.NoError(t, err)
 	for i, counter := range counters {
-		require.NoError(t, f.servers[i].Set(f.from.CounterKey(name), counter))
+		require.NoError(t, f.servers[i].Set(f.from.CounterKey(lockName), counter))
 	}
 	return f
 }
 
 func (f fixture) carryOver(t *testing.T) error {
-	return carryOver(t.Context(), f.nodes, f.from, f.to, name)
+	return carryOver(t.Context(), f.nodes, f.from, f.to, lockName)
 }
 
+// nextFence acquires and releases the lock, and returns the fencing token.
 func nextFence(t *testing.T, locker *lock.Locker) int64 {
-	held, err := locker.TryLock(t.Context(), name, time.Minute)
+	held, err := locker.TryLock(t.Context(), lockName, time.Minute)
 	require.NoError(t, err)
 	require.NoError(t, held.Unlock(t.Context()))
 	return held.Fence()
@@ -55,42 +56,48 @@ func nextFence(t *testing.T, locker *lock.Locker) int64 {
 func TestCarryOverKeepsTokensIncreasing(t *testing.T) {
 	f := newFixture(t, "3", "41", "41")
 	guard := lock.NewGuard(f.nodes[0])
-	require.NoError(t, guard.Write(t.Context(), name, "paid", 41))
-	err := guard.Write(t.Context(), name, "shipped", nextFence(t, f.to))
+	require.NoError(t, guard.Write(t.Context(), lockName, "paid", 41))
+	err := guard.Write(t.Context(), lockName, "shipped", nextFence(t, f.to))
 	require.ErrorIs(t, err, lock.ErrStale, "a new prefix restarts at 1")
 
 	require.NoError(t, f.carryOver(t))
 
-	require.NoError(t, guard.Write(t.Context(), name, "shipped", nextFence(t, f.to)))
-	require.ErrorIs(t, guard.Write(t.Context(), name, "paid", 41), lock.ErrStale)
+	require.NoError(t, guard.Write(t.Context(), lockName, "shipped", nextFence(t, f.to)))
+	require.ErrorIs(t, guard.Write(t.Context(), lockName, "paid", 41), lock.ErrStale)
 }
 
 func TestCarryOverOnlyRaisesTheCounter(t *testing.T) {
-	tests := []struct{ name, old, current, want string }{
-		{"lower", "41", "9", "42"},
-		{"higher", "41", "100", "100"},
-		{"above 2^53", "1798000000123456788", "1798000000123456788", "1798000000123456789"},
+	// oldCounter and newCounter are the values under the two prefixes before the migration.
+	tests := []struct{ name, oldCounter, newCounter, want string }{
+		{name: "lower", oldCounter: "41", newCounter: "9", want: "42"},
+		{name: "higher", oldCounter: "41", newCounter: "100", want: "100"},
+		{
+			name:       "above 2^53",
+			oldCounter: "1798000000123456788",
+			newCounter: "1798000000123456788",
+			want:       "1798000000123456789",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			f := newFixture(t, tt.old)
-			require.NoError(t, f.servers[0].Set(f.to.CounterKey(name), tt.current))
+			f := newFixture(t, tt.oldCounter)
+			require.NoError(t, f.servers[0].Set(f.to.CounterKey(lockName), tt.newCounter))
 			require.NoError(t, f.carryOver(t))
-			f.servers[0].CheckGet(t, f.to.CounterKey(name), tt.want)
+			f.servers[0].CheckGet(t, f.to.CounterKey(lockName), tt.want)
 		})
 	}
 }
 
 func TestCarryOverRejectsAHeldLock(t *testing.T) {
 	f := newFixture(t, "41")
-	require.NoError(t, f.servers[0].Set("lock:"+name, "an old client"))
+	require.NoError(t, f.servers[0].Set("lock:"+lockName, "an old client"))
 	require.ErrorIs(t, f.carryOver(t), lock.ErrNotAcquired)
-	require.False(t, f.servers[0].Exists(f.to.CounterKey(name)))
+	require.False(t, f.servers[0].Exists(f.to.CounterKey(lockName)))
 }
 
 func TestCarryOverCanBeRepeatedAfterAFailure(t *testing.T) {
 	f := newFixture(t, "41", "41", "41")
-	key := f.to.CounterKey(name)
+	key := f.to.CounterKey(lockName)
 	require.NoError(t, f.servers[1].Set(key, "x"))
 	require.ErrorContains(t, f.carryOver(t), "node 2")
 	f.servers[1].CheckGet(t, key, "x")

@@ -26,11 +26,11 @@ func TestReplaceAnotherLock(t *testing.T) {
 		pods        [][]string // the locks that each pod acquires
 		wantOverlap bool
 	}{
-		{"old and new", [][]string{oldOnly, newOnly}, true},
-		{"old and transitional", [][]string{oldOnly, both}, false},
-		{"both transitional", [][]string{both, both}, false},
-		{"transitional and new", [][]string{both, newOnly}, false},
-		{"new and transitional", [][]string{newOnly, both}, false},
+		{name: "old and new", pods: [][]string{oldOnly, newOnly}, wantOverlap: true},
+		{name: "old and transitional", pods: [][]string{oldOnly, both}},
+		{name: "both transitional", pods: [][]string{both, both}},
+		{name: "transitional and new", pods: [][]string{both, newOnly}},
+		{name: "new and transitional", pods: [][]string{newOnly, both}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -14,12 +14,15 @@ import (
 // This file builds locktest adapters around the exercises' functions.
 
 // stateless adapts a lock that keeps no state between acquisitions.
-func stateless(tryLock func(context.Context, *redis.Client) (locktest.Lock, error)) locktest.Adapter {
+func stateless(
+	tryLock func(context.Context, *redis.Client) (locktest.Lock, error),
+) locktest.Adapter {
 	return locktest.Adapter{New: func(env locktest.Env) locktest.TryLock {
 		return func(ctx context.Context) (locktest.Lock, error) { return tryLock(ctx, env.Redis) }
 	}}
 }
 
+// busyUnless converts the result of an attempt to a single error.
 func busyUnless(ok bool, err error) error {
 	if ok {
 		return nil
@@ -36,6 +39,7 @@ func withAcquire(try acquireFunc) locktest.Adapter {
 	})
 }
 
+// ignoreResult reports success even if the lock is busy.
 func ignoreResult(ctx context.Context, rdb *redis.Client, key, token string) (bool, error) {
 	_, err := setNX(ctx, rdb, key, token)
 	return err == nil, err
@@ -44,10 +48,11 @@ func ignoreResult(ctx context.Context, rdb *redis.Client, key, token string) (bo
 type retryFunc func(ctx context.Context, rdb *redis.Client, key, token string, retries int) error
 
 func withNoRetries(lock retryFunc) locktest.Adapter {
-	return withAcquire(func(ctx context.Context, rdb *redis.Client, key, token string) (bool, error) {
+	try := func(ctx context.Context, rdb *redis.Client, key, token string) (bool, error) {
 		err := lock(ctx, rdb, key, token, 0)
 		return err == nil, err
-	})
+	}
+	return withAcquire(try)
 }
 
 // withTwoCallers alternates between lockOrder and another call site.
@@ -55,7 +60,8 @@ func withTwoCallers(other acquireFunc) locktest.Adapter {
 	callers := []acquireFunc{lockOrder, other}
 	var calls atomic.Int64
 	return withAcquire(func(ctx context.Context, rdb *redis.Client, _, token string) (bool, error) {
-		return callers[calls.Add(1)%2](ctx, rdb, "order:1", token)
+		caller := callers[calls.Add(1)%2]
+		return caller(ctx, rdb, "order:1", token)
 	})
 }
 
@@ -78,7 +84,10 @@ func withHandler(serve handlerFunc) locktest.Adapter {
 
 type extendFunc func(context.Context, *redis.Client, string, string, time.Time) (bool, error)
 
-func extendBlindly(ctx context.Context, rdb *redis.Client, key, _ string, _ time.Time) (bool, error) {
+// extendBlindly gives renewLease the signature of extendUntil.
+func extendBlindly(
+	ctx context.Context, rdb *redis.Client, key, _ string, _ time.Time,
+) (bool, error) {
 	return renewLease(ctx, rdb, key)
 }
 
@@ -94,6 +103,7 @@ func withExtend(extendUntil extendFunc) locktest.Adapter {
 	return adapter
 }
 
+// withWatch runs watch in the background for as long as the lock is held.
 func withWatch(watch watchFunc) locktest.Adapter {
 	adapter := stateless(func(ctx context.Context, rdb *redis.Client) (locktest.Lock, error) {
 		sent := time.Now()
@@ -134,6 +144,7 @@ func withValidity(validity func(elapsed time.Duration) time.Duration) locktest.A
 
 func separateWatchdogs() startFunc { return startWatchdog }
 
+// withWatchdogs calls newWatchdogs once for each process.
 func withWatchdogs(newWatchdogs func() startFunc) locktest.Adapter {
 	return locktest.Adapter{Renews: true, New: func(env locktest.Env) locktest.TryLock {
 		start := newWatchdogs()
@@ -155,6 +166,7 @@ func tryLockWithoutOwner(m *manager, ctx context.Context, key, _ string) (bool, 
 	return m.tryLock(ctx, key)
 }
 
+// withReentry adds the release that the exercises leave out.
 func withReentry(tryLock reenterFunc) locktest.Adapter {
 	adapter := stateless(func(ctx context.Context, rdb *redis.Client) (locktest.Lock, error) {
 		m := newManager(rdb)

@@ -16,6 +16,7 @@ import (
 // and pass with the fix.
 func TestLocktestDiagnosesExercises(t *testing.T) {
 	correct := withAcquire(setNX)
+	reentryByOwner := withReentry((*manager).tryLockAs) // fixes exercise 13, and is exercise 14
 	for _, test := range []struct {
 		exercise int
 		scenario string
@@ -32,8 +33,8 @@ func TestLocktestDiagnosesExercises(t *testing.T) {
 		{11, "LostKey", withWatch(keepAliveSilently), withWatch(keepAliveFixed)},
 		{11, "PartitionedHolder", withWatch(keepAliveSilently), withWatch(keepAliveFixed)},
 		{12, "WatchdogReuse", withWatchdogs(sharedWatchdogs), withWatchdogs(separateWatchdogs)},
-		{13, "Reentry", withReentry(tryLockWithoutOwner), withReentry((*manager).tryLockAs)},
-		{14, "LateReentry", withReentry((*manager).tryLockAs), withReentry((*manager).tryLockFixed)},
+		{13, "Reentry", withReentry(tryLockWithoutOwner), reentryByOwner},
+		{14, "LateReentry", reentryByOwner, withReentry((*manager).tryLockFixed)},
 		{17, "PartitionedHolder", withValidity(validity), withValidity(validityFixed)},
 		{23, "CrashDuringAcquire", withOnePermit(), correct},
 		{26, "MutualExclusion", withAcquire(ignoreResult), correct},

@@ -43,6 +43,7 @@ func renew(ctx context.Context, rdb *redis.Client, key, token string) (bool, err
 	return reply == 1, err
 }
 
+// newToken returns 32 hexadecimal digits, which the simulator recognises as a token.
 func newToken() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:])

@@ -65,7 +65,9 @@ func acquire(ctx context.Context, rdb *redis.Client, key string) (*acquisition, 
 	return a, nil
 }
 
-func (a *acquisition) unlock(ctx context.Context) error { return release(ctx, a.rdb, a.key, a.token) }
+func (a *acquisition) unlock(ctx context.Context) error {
+	return release(ctx, a.rdb, a.key, a.token)
+}
 
 // handle serves one request under the lock.
 func handle(ctx context.Context, rdb *redis.Client, key string,

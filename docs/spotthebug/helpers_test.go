@@ -44,6 +44,7 @@ func newClient(w *sim.World, name string, readTimeout time.Duration) *client {
 
 const defaultTimeout = 2 * time.Second
 
+// withOneNode runs steps in a new simulation with one node and two clients.
 func withOneNode(t *testing.T, steps func(w *sim.World, node *sim.Node, a, b *client)) {
 	t.Helper()
 	timeline.Show(t, func(w *sim.World) {
@@ -52,6 +53,7 @@ func withOneNode(t *testing.T, steps func(w *sim.World, node *sim.Node, a, b *cl
 	})
 }
 
+// withFiveNodes is withOneNode for five independent nodes.
 func withFiveNodes(t *testing.T, readTimeout time.Duration,
 	steps func(w *sim.World, nodes []*sim.Node, a, b *client)) {
 	t.Helper()
