@@ -83,6 +83,8 @@ func describe(l game.Level, schedule string) string {
 // hint names the next move of the shortest schedule that breaks the lock, if there is one.
 func hint(l game.Level, schedule string) string {
 	switch breaking := l.Breaking(schedule); {
+	case l.States[schedule].Violation > 0:
+		return "You have already broken it."
 	case len(breaking) > 0:
 		next := describe(l, breaking[0][:len(schedule)+1])
 		return "You can still break it. " + l.Hint + " Next: " + next + "."

@@ -54,6 +54,13 @@ func TestUndoContinueAndQuit(t *testing.T) {
 	require.NotContains(t, out.String(), levels[2].Goal)
 }
 
+func TestHintAfterBreakingTheLock(t *testing.T) {
+	levels := readLevels(t)
+	var out strings.Builder
+	playFrom(levels, 0, strings.NewReader(inputFor(levels[0], "Aa")+"h\n"), &out)
+	require.Contains(t, out.String(), "You have already broken it.")
+}
+
 func TestTimelinesFit80ColumnsWithoutOverlap(t *testing.T) {
 	for _, l := range readLevels(t) {
 		for schedule, state := range l.States {
