@@ -58,11 +58,11 @@ func (m *manager) tryLockFixed(ctx context.Context, key, owner string) (bool, er
 		if err != nil {
 			return false, err
 		}
-		if held {
-			h.depth++
-			return true, nil
+		if !held {
+			return false, errLost // Acquiring again would hide the gap from the outer call.
 		}
-		delete(m.held, key)
+		h.depth++
+		return true, nil
 	}
 	ok, err := setNX(ctx, m.rdb, key, owner)
 	if ok {

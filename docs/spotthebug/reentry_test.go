@@ -41,10 +41,28 @@ func TestReentryFromMemory(t *testing.T) {
 			w.At(31 * time.Second)
 			require.True(t, b.tryLock())
 			w.At(32 * time.Second)
-			ok = must(tryLock(m, ctx, key, owner))
+			ok, _ = tryLock(m, ctx, key, owner)
 		})
 		return ok
 	}
 	assert.True(t, reentersAfterExpiry((*manager).tryLockAs), "bug")
 	assert.False(t, reentersAfterExpiry((*manager).tryLockFixed), "fix")
+}
+
+// Acquiring the free key again would hide from the outer call that B has held the lock meanwhile.
+func TestReentryReportsAGapInTheLease(t *testing.T) {
+	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
+		m := newManager(a.rdb)
+		owner := newToken()
+		require.True(t, must(m.tryLockFixed(ctx, key, owner)))
+		w.At(time.Second)
+		require.True(t, must(m.tryLockFixed(ctx, key, owner)), "the lease is still valid")
+		w.At(32 * time.Second)
+		require.True(t, b.tryLock())
+		w.At(70 * time.Second) // B's key has expired too.
+
+		ok, err := m.tryLockFixed(ctx, key, owner)
+		assert.False(t, ok)
+		assert.ErrorIs(t, err, errLost)
+	})
 }
