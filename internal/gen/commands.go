@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/signal"
 	"strconv"
+	"syscall"
 
 	"example.com/redislock/internal/term"
 	"example.com/redislock/internal/tools/chapterdiff"
@@ -82,6 +84,7 @@ func showDiff(r *repo.Repo, args []string) error {
 	if !ok {
 		return fmt.Errorf("add %s to internal/tools/repo/lineage.go", ch.Dir)
 	}
+	signal.Ignore(syscall.SIGPIPE) // Quitting the pager early is not a failure.
 	return chapterdiff.Show(r, d, os.Stdout, term.Stdout)
 }
 

@@ -18,6 +18,28 @@ import (
 	"example.com/redislock/internal/tools/source"
 )
 
+// TestMain turns the test binary into the program itself when genCommand starts it.
+func TestMain(m *testing.M) {
+	if os.Getenv("TEST_IS_GEN") != "" {
+		main()
+		return
+	}
+	m.Run()
+}
+
+// genCommand returns a command that runs the program in a process of its own.
+func genCommand(t *testing.T, args ...string) *exec.Cmd {
+	t.Helper()
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows cannot send signals")
+	}
+	self, err := os.Executable()
+	require.NoError(t, err)
+	cmd := exec.Command(self, args...)
+	cmd.Env = append(os.Environ(), "TEST_IS_GEN=1")
+	return cmd
+}
+
 func TestUnknownCommandPrintsUsage(t *testing.T) {
 	require.ErrorContains(t, run([]string{"bake"}), "unknown command \"bake\"\n\nusage:")
 }
@@ -65,25 +87,15 @@ while echo && sleep 0.1; do :; done
 `
 
 func TestSignalRemovesTempDir(t *testing.T) {
-	if os.Getenv("TEST_IS_GEN") != "" { // the child process started below
-		os.Args = []string{"gen", "explore"}
-		main()
-		return
-	}
-	if runtime.GOOS == "windows" {
-		t.Skip("Windows cannot send signals")
-	}
-	self, err := os.Executable()
-	require.NoError(t, err)
 	bin := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(bin, "go"), []byte(hangingGo), 0o755))
 	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 
 	for _, signal := range []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGPIPE} {
 		r, tmp := repotest.New(t, nil), t.TempDir()
-		cmd := exec.Command(self, "-test.run=^"+t.Name()+"$")
+		cmd := genCommand(t, "explore")
 		cmd.Dir = r.Root
-		cmd.Env = append(os.Environ(), "TEST_IS_GEN=1", "TMPDIR="+tmp)
+		cmd.Env = append(cmd.Env, "TMPDIR="+tmp)
 		require.NoError(t, cmd.Start())
 		require.Eventually(t, func() bool {
 			_, err := os.Stat(r.Path("started"))
@@ -96,6 +108,18 @@ func TestSignalRemovesTempDir(t *testing.T) {
 		require.NoError(t, err)
 		assert.Empty(t, left, signal)
 	}
+}
+
+// As in "make diff CH=04 | less", when the reader quits early.
+func TestDiffToleratesAClosedPipe(t *testing.T) {
+	reader, writer, err := os.Pipe()
+	require.NoError(t, err)
+	defer writer.Close()
+	require.NoError(t, reader.Close())
+
+	cmd := genCommand(t, "diff", "04")
+	cmd.Stdout = writer
+	assert.NoError(t, cmd.Run())
 }
 
 func TestMakeHelpIsGroupedAndFitsATerminal(t *testing.T) {
