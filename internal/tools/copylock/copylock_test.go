@@ -154,6 +154,12 @@ func TestCheckDependencies(t *testing.T) {
 	}
 }
 
+func TestOnlyTheMonitorNeedsPrometheus(t *testing.T) {
+	getPrometheus := "go get " + prometheus.get
+	assert.NotContains(t, newFixture(t).mustLift(Options{}), getPrometheus)
+	assert.Contains(t, newFixture(t).mustLift(Options{With: "monitor"}), getPrometheus)
+}
+
 func TestCommitNotesUncommittedChanges(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("git is not installed")
