@@ -159,7 +159,8 @@ func TestOrphanOfPendingReleaseIsRemoved(t *testing.T) {
 	})
 }
 
-// Hundreds of failed attempts on other locks do not make the owner forget an orphaned token.
+// Attempts that Redis rejects leave no orphans, so hundreds of them do not make the owner forget
+// an orphaned token.
 func TestOrphanIsRememberedAcrossAnOutage(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		heal := failReleases(f.client.LoseRequest)
@@ -176,6 +177,36 @@ func TestOrphanIsRememberedAcrossAnOutage(t *testing.T) {
 		wg.Wait()
 		f.node.Accept()
 		require.NoError(f, f.mustAcquire(ttl).Unlock(ctx))
+		require.Empty(f, f.node.Value(redisKey))
+	})
+}
+
+// An owner remembers only its newest orphans, so a long outage cannot make its memory or its
+// releases grow without bound. The tokens that it forgets stay listed until the key expires.
+func TestOwnerRemembersOnlyTheNewestOrphans(t *testing.T) {
+	const (
+		maxOrphans = 100 // as in 05-reentrant/owner.go
+		forgotten  = 3
+	)
+	withOuterLock(t, func(f *fixture) {
+		var inner []*reentrant.Lock
+		for range forgotten + maxOrphans {
+			inner = append(inner, f.mustAcquire(ttl))
+		}
+		f.node.Refuse("ERR rejected")
+		for _, lock := range inner {
+			require.Error(f, lock.Unlock(ctx))
+		}
+		newest := inner[len(inner)-1]
+		require.Error(f, newest.Unlock(ctx), "a second failure must not evict another orphan")
+		f.node.Accept()
+
+		require.NoError(f, f.outer.Unlock(ctx))
+		require.Equal(f, forgotten, f.depth())
+		for _, oldest := range inner[:forgotten] {
+			require.Contains(f, f.node.Value(redisKey), oldest.Token())
+		}
+		f.At(ttl + time.Second)
 		require.Empty(f, f.node.Value(redisKey))
 	})
 }
