@@ -3,10 +3,12 @@ package contract
 import (
 	"context"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -16,6 +18,17 @@ import (
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/sim"
 )
+
+// RunStress runs the stress cases of a lock that renews its lease, at the size that
+// $REDISLOCK_LONG selects (see [sim.Long]). [RunRenewal] includes them, but a chapter's tests
+// normally run without that variable, at the smallest size.
+func RunStress(t *testing.T, ch locks.Chapter) {
+	t.Helper()
+	if os.Getenv("REDISLOCK_LONG") == "" {
+		t.Skip("set REDISLOCK_LONG=1 to run it; TestRenewal runs a smaller size")
+	}
+	runInProcess(t, ch, stressCases)
+}
 
 // stressCases send too many commands for the simulator, so a go-redis hook replies instead.
 // A name starts with the ID of its fault in docs/faults.md, if it has one.
