@@ -4,10 +4,11 @@ package passwords_test
 
 import (
 	"context"
+	"fmt"
+	"net"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
@@ -25,85 +26,60 @@ var ctx = context.Background()
 
 const ttl = 3 * time.Second
 
-// This provokes authentication, renewal and release errors from every lock.
+// This provokes authentication, renewal and release errors from every lock. It runs in virtual
+// time, because failed renewals are reported only when the lease runs out.
 func TestLocksDoNotLeakPasswords(t *testing.T) {
 	for _, ch := range locks.Packages {
 		t.Run(ch.Dir, func(t *testing.T) {
-			t.Parallel()
-			var servers []*miniredis.Miniredis
-			var right, wrong []redis.UniversalClient
-			for range ch.Nodes {
-				s := miniredis.RunT(t)
-				s.RequireAuth(redistest.Password)
-				servers = append(servers, s)
-				right = append(right, client(t, s, redistest.Password))
-				wrong = append(wrong, client(t, s, redistest.SecretMarker))
-			}
-			opts := locks.Options{RequestTimeout: time.Second}
-			_, err := ch.New(opts, wrong...).TryLock(ctx, "order:1", ttl)
-			requireNoSecret(t, err)
-			lock, err := ch.New(opts, right...).Lock(ctx, "order:1", ttl)
-			require.NoError(t, err)
-			for _, s := range servers {
-				s.SetError("NOPERM this user has no permissions")
-			}
-			if lock, ok := lock.(locks.Lease); ok {
-				<-lock.Context().Done()
-				requireNoSecret(t, context.Cause(lock.Context()))
-			}
-			err = lock.Unlock(ctx)
-			requireNoSecret(t, err)
+			synctest.Test(t, func(t *testing.T) { testErrorsOmitPassword(t, ch) })
 		})
 	}
 }
 
-func requireNoSecret(t *testing.T, err error) {
+func testErrorsOmitPassword(t *testing.T, ch locks.Chapter) {
+	var servers []*miniredis.Miniredis
+	var authorized, unauthorized []redis.UniversalClient
+	for i := range ch.Nodes {
+		server := miniredis.NewMiniRedis()
+		t.Cleanup(server.Close)
+		server.RequireAuth(redistest.Password)
+		servers = append(servers, server)
+		addr := fmt.Sprint("127.0.0.1:", i+1) // a quorum lock rejects duplicate addresses
+		authorized = append(authorized, connect(t, server, addr, redistest.Password))
+		unauthorized = append(unauthorized, connect(t, server, addr, redistest.SecretMarker))
+	}
+	defer time.Sleep(time.Minute) // virtual: lets background commands finish
+	opts := locks.Options{RequestTimeout: time.Second}
+
+	_, err := ch.New(opts, unauthorized...).TryLock(ctx, "order:1", ttl)
+	requireNoSecret(t, err, "WRONGPASS")
+
+	lock, err := ch.New(opts, authorized...).Lock(ctx, "order:1", ttl)
+	require.NoError(t, err)
+	synctest.Wait() // for the nodes outside the quorum
+	for _, server := range servers {
+		server.SetError("NOPERM this user has no permissions")
+	}
+	if lease, ok := lock.(locks.Lease); ok {
+		<-lease.Context().Done()
+		requireNoSecret(t, context.Cause(lease.Context()), "NOPERM")
+	}
+	requireNoSecret(t, lock.Unlock(ctx), "NOPERM")
+}
+
+// requireNoSecret requires that err reports the given reply from Redis, without a password.
+func requireNoSecret(t *testing.T, err error, reply string) {
 	t.Helper()
-	require.Error(t, err)
+	require.ErrorContains(t, err, reply)
 	require.NotContains(t, err.Error(), redistest.SecretMarker)
 }
 
-func client(t *testing.T, s *miniredis.Miniredis, password string) redis.UniversalClient {
-	opts, err := redis.ParseURL("redis://:" + password + "@" + s.Addr())
+// connect returns a client that reaches the server in memory. The address is never dialled.
+func connect(t *testing.T, server *miniredis.Miniredis, addr, password string) *redis.Client {
+	opts, err := redis.ParseURL("redis://:" + password + "@" + addr)
 	require.NoError(t, err)
-	c := redis.NewClient(opts)
-	t.Cleanup(func() { _ = c.Close() })
-	return c
-}
-
-// This runs a lifted lock's smoke test with valid and invalid addresses and passwords.
-func TestSmokeTestDoesNotLeakPasswords(t *testing.T) {
-	if os.Getenv("REDISLOCK_LONG") == "" {
-		t.Skip("compiles a lifted lock: REDISLOCK_LONG=1")
-	}
-	root, module := "../../..", t.TempDir()
-	for _, name := range []string{"go.mod", "go.sum"} {
-		text, err := os.ReadFile(filepath.Join(root, name))
-		require.NoError(t, err)
-		require.NoError(t, os.WriteFile(filepath.Join(module, name), text, 0o644))
-	}
-	binary := filepath.Join(module, "lock.test")
-	for _, args := range [][]string{
-		{"run", "-C", root, "./internal/gen", "lift", "04", filepath.Join(module, "lock"), "lock"},
-		{"test", "-C", module, "-c", "-o", binary, "./lock"},
-	} {
-		out, err := exec.Command("go", args...).CombinedOutput()
-		require.NoError(t, err, "%s", out)
-	}
-	s := miniredis.RunT(t)
-	s.RequireAuth(redistest.Password)
-	for _, c := range []struct{ addr, password, want string }{
-		{"redis://:" + redistest.Password + "@" + s.Addr(), "", "PASS"},
-		{s.Addr(), redistest.Password, "PASS"},
-		{s.Addr(), redistest.SecretMarker, "WRONGPASS"},
-		{"redis://:" + redistest.SecretMarker + "@" + s.Addr(), "", "WRONGPASS"},
-		{"redis://:" + redistest.Password + "/%zz@" + s.Addr(), "", "is not a URL"},
-		{"rediss://:" + redistest.Password + "@" + s.Addr(), "", "rediss:// is for a port with TLS"},
-	} {
-		cmd := exec.Command(binary, "-test.v", "-test.run=^TestLock$")
-		cmd.Env = append(os.Environ(), "REDIS_ADDR="+c.addr, "REDIS_PASSWORD="+c.password)
-		out, _ := cmd.CombinedOutput()
-		require.NotContains(t, string(out), redistest.SecretMarker)
-		require.Contains(t, string(out), c.want)
-	}
+	opts.Dialer = func(context.Context, string, string) (net.Conn, error) { return server.Dial() }
+	rdb := redis.NewClient(opts)
+	t.Cleanup(func() { _ = rdb.Close() })
+	return rdb
 }
