@@ -11,6 +11,10 @@
 // Chapters 01 and 02 fail some cases by design. knownFlaws lists those failures, and the suite
 // fails if one of them disappears or changes.
 //
+// The cases are grouped by topic, one file for each list in commonCases and watchdogCases. A case
+// receives a fixture, creates clients from it, and injects faults through the fixture's server or
+// a client's link.
+//
 // A failing case prints its description and its timeline. To see them for passing cases:
 //
 //	go test ./03-safe-release -v -run TestContract/A1_ -timelines
@@ -20,6 +24,7 @@ import (
 	"slices"
 
 	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/sim"
 )
 
 var (
@@ -76,4 +81,12 @@ func selectCases(all []testCase, ch locks.Chapter, environments ...environment) 
 		}
 	}
 	return selected
+}
+
+// scaled chooses a repetition count, which is lower under the much slower race detector.
+func scaled(normal, withRaceDetector int) int {
+	if sim.RaceDetector {
+		return withRaceDetector
+	}
+	return normal
 }

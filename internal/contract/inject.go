@@ -23,6 +23,16 @@ const (
 	replyPermanent = "ERR something else"
 )
 
+// errorReply is a [redis.Error], for hooks that reply in place of Redis.
+type errorReply string
+
+func (e errorReply) Error() string { return string(e) }
+func (e errorReply) RedisError()   {}
+
+// sendsPerCommand is how often a command is sent before a broken connection becomes an error: once,
+// plus three retries.
+const sendsPerCommand = 4
+
 // always is a fault count that no lock's retries exhaust.
 const always = 1000
 

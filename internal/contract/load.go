@@ -38,7 +38,6 @@ var (
 // loadCases cover how many commands waiters send to Redis.
 // A name starts with the ID of its fault in docs/faults.md, if it has one.
 func loadCases(size loadSize) []testCase {
-	waiters, burst, minutes := size.waiters, size.burst, size.minutes
 	return []testCase{
 		{
 			name: "A9_no_thundering_herd",
@@ -48,18 +47,18 @@ func loadCases(size loadSize) []testCase {
 			run: func(t *fixture) {
 				lock := t.newClient("A").mustAcquire(key)
 				var wg sync.WaitGroup
-				for i := range waiters {
+				for i := range size.waiters {
 					waiter := t.newClient(fmt.Sprint("W", i))
 					wg.Go(func() { waiter.mustLockAndUnlock(ctx) })
 				}
 
 				t.advanceTo(10 * time.Second)
 				times := t.commandTimes()
-				assert.LessOrEqual(t, len(times), waiters*50)
-				assert.GreaterOrEqual(t, len(times), waiters*20)
-				for i := range len(times) - burst {
-					if times[i] >= 5*time.Second {
-						spread := times[i+burst] - times[i]
+				assert.LessOrEqual(t, len(times), size.waiters*50)
+				assert.GreaterOrEqual(t, len(times), size.waiters*20)
+				for i := range len(times) - size.burst {
+					if times[i] >= 5*time.Second { // the waiters start together
+						spread := times[i+size.burst] - times[i]
 						assert.GreaterOrEqual(t, spread, 50*time.Millisecond,
 							"burst at %v", times[i])
 					}
@@ -77,10 +76,14 @@ func loadCases(size loadSize) []testCase {
 			run: func(t *fixture) {
 				a := t.newClient("A")
 				t.setForeignKey(redisKey, noTTL)
-				_, err := a.Lock(t.timeout(time.Duration(minutes)*time.Minute), key, ttl)
+				_, err := a.Lock(t.timeout(time.Duration(size.minutes)*time.Minute), key, ttl)
 				assertErrorIsOnly(t, err, t.ErrNotAcquired, context.DeadlineExceeded)
-				assert.GreaterOrEqual(t, len(a.Requests()), minutes*120)
-				assert.LessOrEqual(t, len(a.Requests()), minutes*240+20)
+
+				// Jitter puts each delay between half the maximum and the maximum.
+				const rampUp = 20 // allows for the shorter delays at the start
+				fewest := size.minutes * int(time.Minute/maxBackoff)
+				assert.GreaterOrEqual(t, len(a.Requests()), fewest)
+				assert.LessOrEqual(t, len(a.Requests()), 2*fewest+rampUp)
 			},
 		},
 	}

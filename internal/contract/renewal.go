@@ -213,7 +213,7 @@ var renewalCases = []testCase{
 			a = a.withOptions(locks.Options{RenewEvery: 8500 * time.Millisecond})
 			lock, err = a.TryLock(ctx, key, 10*time.Second)
 			require.NoError(t, err)
-			a.LoseRequest(resp.Extends, 4)
+			a.LoseRequest(resp.Extends, sendsPerCommand)
 			t.advance(time.Minute)
 			assert.NoError(t, lock.cause())
 		},

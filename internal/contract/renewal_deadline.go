@@ -64,14 +64,16 @@ var deadlineCases = []testCase{
 			"the key can expire, and the cause names the failure.",
 		run: func(t *fixture) {
 			a := t.newClient("A")
+			refuse := func() { t.server.Refuse(replyLoading) }
+			restart := func() { t.server.Restart(withData) }
 			faults := []struct {
 				start, stop func()
 				cause       string
 			}{
-				{t.server.Hang, t.server.Resume, "no reply"},
-				{func() { t.server.Refuse(replyLoading) }, t.server.Accept, replyLoading},
-				{t.server.Crash, func() { t.server.Restart(withData) }, "connection refused"},
-				{a.Partition, a.Heal, "connection refused"},
+				{start: t.server.Hang, stop: t.server.Resume, cause: "no reply"},
+				{start: refuse, stop: t.server.Accept, cause: replyLoading},
+				{start: t.server.Crash, stop: restart, cause: "connection refused"},
+				{start: a.Partition, stop: a.Heal, cause: "connection refused"},
 			}
 			for _, fault := range faults {
 				lock := a.mustAcquire(key)

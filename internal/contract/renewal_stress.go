@@ -4,14 +4,10 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"strings"
 	"sync"
-	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -38,7 +34,7 @@ var stressCases = []testCase{
 		description: "Many waiters and leases send a failing Redis no more commands than a " +
 			"healthy one, and every lease survives a ten-second outage.",
 		run: func(t *fixture) {
-			healthy := measureLoad(t, "")
+			healthy := measureLoad(t, noOutage)
 			for _, reply := range []errorReply{replyLoading, replyReadOnly} {
 				failing := measureLoad(t, reply)
 				jitter := healthy.after4s / 10
@@ -68,8 +64,7 @@ var stressCases = []testCase{
 // seconds, so the first figure shows the peak rate.
 type load struct{ after4s, after10s int64 }
 
-// measureLoad runs many holders and waiters while Redis returns outage for ten seconds. With an
-// empty reply, Redis stays healthy.
+// measureLoad runs many holders and waiters while Redis returns outage for ten seconds.
 func measureLoad(t *fixture, outage errorReply) load {
 	fake := &fakeRedis{chapter: t.Chapter}
 	rdb := fake.newClient()
@@ -98,7 +93,7 @@ func measureLoad(t *fixture, outage errorReply) load {
 	result.after4s = fake.commands.Load()
 	t.advance(6 * time.Second)
 	result.after10s = fake.commands.Load()
-	fake.outage.Store(errorReply(""))
+	fake.outage.Store(noOutage)
 
 	t.advance(ttl)
 	for _, lease := range leases {
@@ -109,10 +104,10 @@ func measureLoad(t *fixture, outage errorReply) load {
 }
 
 // acquireAtDeadline steers the acquire latency towards the lease's deadline: up after each
-// success, down after each failure.
+// success, down after each failure. A 3 ms TTL minus the drift margin leaves a lease of 970 µs.
 func acquireAtDeadline(t *fixture, attempts int) {
 	fake := &fakeRedis{chapter: t.Chapter}
-	fake.acquireNanos.Store(900_000)
+	fake.acquireNanos.Store((900 * time.Microsecond).Nanoseconds())
 	rdb := fake.newClient()
 	defer rdb.Close()
 	locker := t.newLocker(rdb, locks.Options{
@@ -130,53 +125,4 @@ func acquireAtDeadline(t *fixture, attempts int) {
 		_ = lock.Unlock(ctx) // the lease may already be over
 		assert.Error(t, lock.(locks.Lease).Context().Err())
 	}
-}
-
-// errorReply is an error reply from Redis.
-type errorReply string
-
-func (e errorReply) Error() string { return string(e) }
-func (e errorReply) RedisError()   {}
-
-// fakeRedis stores nothing. It reports redisKey as held, and lets every other script succeed.
-type fakeRedis struct {
-	chapter      locks.Chapter
-	commands     atomic.Int64
-	outage       atomic.Value // an errorReply; if not empty, the reply to every command
-	acquireNanos atomic.Int64 // the latency of a successful acquire; needs the wall clock
-}
-
-func (f *fakeRedis) newClient() *redis.Client {
-	options := &redis.Options{Addr: "127.0.0.1:1"}
-	dialError(syscall.ECONNREFUSED)(options) // subscriptions bypass the hook
-	rdb := redis.NewClient(options)
-	rdb.AddHook(sim.HookFunc(f.process))
-	return rdb
-}
-
-func (f *fakeRedis) process(_ context.Context, cmd redis.Cmder, _ redis.ProcessHook) error {
-	f.commands.Add(1)
-	if outage, _ := f.outage.Load().(errorReply); outage != "" {
-		cmd.SetErr(outage)
-		return outage
-	}
-	setReply(cmd, f.reply(cmd.Args()))
-	return nil
-}
-
-func (f *fakeRedis) reply(args []any) any {
-	if !strings.HasPrefix(args[evalScript].(string), "-- acquire") {
-		return int64(1)
-	}
-	if args[evalFirstKey] == redisKey {
-		return time.Hour.Milliseconds() // the holder's remaining TTL
-	}
-	start := time.Now()
-	for time.Since(start).Nanoseconds() < f.acquireNanos.Load() {
-		// Spin, because sleeping is not precise enough.
-	}
-	if f.chapter.Fences {
-		return []any{"1"} // the fencing counter
-	}
-	return "OK"
 }

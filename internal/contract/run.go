@@ -57,7 +57,8 @@ func runSummarized(t *testing.T, ch locks.Chapter, cases []testCase) {
 	t.Helper()
 	var passed, flawed int
 	for _, c := range cases {
-		switch result := simulate(t, ch, c); {
+		result := simulate(t, ch, c)
+		switch {
 		case result.failed():
 			t.Run(c.name, result.report)
 		case len(result.flaws) > 0:
@@ -116,7 +117,9 @@ func RunOnRealRedis(t *testing.T, ch locks.Chapter) {
 func runOnServer(t *testing.T, ch locks.Chapter, c testCase, server *redistest.Server) result {
 	const (
 		repeats = 5
-		relaxed = 6 // keeps the cases' short deadlines below the one-second request timeout
+		// relaxed multiplies the cases' short deadlines, yet keeps them below the one-second
+		// request timeout.
+		relaxed = 6
 	)
 	attempt := func(timeoutFactor int) result {
 		f := newFixture(ch, resetServer(t, server))
@@ -131,7 +134,8 @@ func runOnServer(t *testing.T, ch locks.Chapter, c testCase, server *redistest.S
 	}
 	t.Log("repeating with longer timeouts after:", r.failures[0])
 	for range repeats {
-		if r = attempt(relaxed); r.failed() {
+		r = attempt(relaxed)
+		if r.failed() {
 			break
 		}
 	}

@@ -1,0 +1,47 @@
+package contract
+
+import (
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/sim"
+)
+
+// isVirtual reports whether the case runs in the simulator, which the other methods in this file
+// require.
+func (t *fixture) isVirtual() bool { return t.world != nil }
+
+// now returns the time since the case started.
+func (t *fixture) now() time.Duration { return t.world.Now() }
+
+// advanceTo runs the simulation until the given time since the case started.
+func (t *fixture) advanceTo(at time.Duration) {
+	require.LessOrEqual(t, t.now(), at, "an earlier call took too long")
+	t.world.At(at)
+}
+
+// advance runs the simulation for d.
+func (t *fixture) advance(d time.Duration) { t.advanceTo(t.now() + d) }
+
+// outageBetween runs the simulation until end. From start on, Redis replies LOADING.
+func (t *fixture) outageBetween(start, end time.Duration) {
+	t.advanceTo(start)
+	t.server.Refuse(replyLoading)
+	t.advanceTo(end)
+	t.server.Accept()
+}
+
+// commandTimes returns when Redis received each command.
+func (t *fixture) commandTimes() []time.Duration {
+	var times []time.Duration
+	for _, e := range t.world.History().Events {
+		if e.Kind == sim.Command {
+			times = append(times, e.At)
+		}
+	}
+	return times
+}
+
+// renewalTimes returns when Redis executed each successful renewal or Extend.
+func (t *fixture) renewalTimes() []time.Duration { return t.world.History().Times("extend", "1") }
