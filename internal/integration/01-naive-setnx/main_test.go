@@ -1,3 +1,4 @@
+// Package naivesetnx_test model-checks lock 01, and requires the search to find its known bugs.
 package naivesetnx_test
 
 import (

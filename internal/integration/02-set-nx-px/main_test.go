@@ -1,3 +1,4 @@
+// Package setnxpx_test model-checks lock 02, and requires the search to find its known bugs.
 package setnxpx_test
 
 import (

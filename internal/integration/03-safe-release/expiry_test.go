@@ -58,7 +58,7 @@ func TestExpiryCountsFromFirstRequest(t *testing.T) {
 func TestWorkTimeoutMustStartBeforeDo(t *testing.T) {
 	const bound = ttl - time.Second
 	for name, tt := range map[string]struct {
-		before, inside time.Duration
+		before, inside time.Duration // the timeouts that start before Do and in its function
 		want           error
 	}{
 		"before": {before: bound, inside: time.Hour},

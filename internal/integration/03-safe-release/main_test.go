@@ -1,3 +1,5 @@
+// Package saferelease_test model-checks lock 03 and tests its corner cases in the simulator:
+// expiry, go-redis hooks, concurrent releases and rollback.
 package saferelease_test
 
 import (
@@ -11,6 +13,9 @@ import (
 )
 
 const ttl = 30 * time.Second
+
+// always is a fault count that no retries exhaust.
+const always = 1000
 
 var ctx = context.Background()
 

@@ -31,17 +31,6 @@ func TestConcurrentUnlocksSendOneCommand(t *testing.T) {
 	})
 }
 
-// With Redis down, TryLock returns after one request timeout. Any rollback runs in the background.
-func TestTryLockDoesNotWaitForRollback(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		node.Crash()
-		_, err := saferelease.New(w.Client("A", node).Redis()).TryLock(ctx, "order:1", ttl)
-		require.Error(w, err)
-		require.LessOrEqual(w, w.Now(), 2*time.Second)
-	})
-}
-
 func countCommands(w *sim.World) int {
 	count := 0
 	for _, e := range w.History().Events {

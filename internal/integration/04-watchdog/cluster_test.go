@@ -17,11 +17,11 @@ import (
 // default go-redis reloads the topology only once a minute, too late for a 30-second lease.
 func TestClusterFailover(t *testing.T) {
 	for name, tt := range map[string]struct {
-		reload time.Duration
-		lost   bool
+		reloadInterval time.Duration
+		wantLost       bool
 	}{
-		"by default":        {lost: true},
-		"every two seconds": {reload: 2 * time.Second},
+		"default reload":           {wantLost: true},
+		"reload every two seconds": {reloadInterval: 2 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
@@ -30,7 +30,7 @@ func TestClusterFailover(t *testing.T) {
 				nodes := map[string]*sim.Node{"10.0.0.1:6379": old, "10.0.0.2:6379": promoted}
 				a := w.Client("A", old)
 				rdb := redis.NewClusterClient(&redis.ClusterOptions{
-					ClusterStateReloadInterval: tt.reload,
+					ClusterStateReloadInterval: tt.reloadInterval,
 					ClusterSlots: func(context.Context) ([]redis.ClusterSlot, error) {
 						primary := "10.0.0.1:6379"
 						if w.Now() >= 15*time.Second {
@@ -50,8 +50,8 @@ func TestClusterFailover(t *testing.T) {
 				promoted.Set(redisKey, old.Value(redisKey), old.TTL(redisKey))
 				old.Crash()
 				w.At(5 * time.Minute)
-				require.Equal(w, tt.lost, lock.Context().Err() != nil)
-				require.Equal(w, tt.lost, lock.Unlock(ctx) != nil)
+				require.Equal(w, tt.wantLost, lock.Context().Err() != nil)
+				require.Equal(w, tt.wantLost, lock.Unlock(ctx) != nil)
 			})
 		})
 	}

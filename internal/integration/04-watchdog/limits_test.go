@@ -59,15 +59,22 @@ func TestNestedLockWaitsUntilItsDeadline(t *testing.T) {
 // can be sent meanwhile and a short lease is lost. With two, it survives.
 // Covers A9 in docs/faults.md.
 func TestRenewalNeedsASpareConnection(t *testing.T) {
-	for _, size := range []int{1, 2} {
-		t.Run(fmt.Sprint(size), func(t *testing.T) {
+	for _, tt := range []struct {
+		poolSize int
+		wantLost bool
+	}{
+		{poolSize: 1, wantLost: true},
+		{poolSize: 2, wantLost: false},
+	} {
+		t.Run(fmt.Sprint("PoolSize=", tt.poolSize), func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
-				a := w.Client("A", w.Node("Redis"), func(o *redis.Options) { o.PoolSize = size })
+				setPoolSize := func(o *redis.Options) { o.PoolSize = tt.poolSize }
+				a := w.Client("A", w.Node("Redis"), setPoolSize)
 				lock, err := watchdog.New(a.Redis()).TryLock(ctx, "order:1", 6*time.Second)
 				require.NoError(w, err)
 				a.DeliverLate(resp.Extends) // never delivered
 				w.At(time.Minute)
-				require.Equal(w, size == 1, lock.Context().Err() != nil)
+				require.Equal(w, tt.wantLost, lock.Context().Err() != nil)
 				_ = lock.Unlock(ctx)
 			})
 		})

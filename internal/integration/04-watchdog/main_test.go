@@ -1,3 +1,5 @@
+// Package watchdog_test model-checks lock 04 and tests, in virtual time, its known limits, a
+// cluster failover and many leases in one process.
 package watchdog_test
 
 import (

@@ -11,12 +11,14 @@ import (
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 	"example.com/redislock/internal/story"
+	"example.com/redislock/internal/term"
 )
 
 // allSchedules is a limit that the exhaustive searches do not reach.
 const allSchedules = 100_000
 
-// counterexamples maps each violation to the shortest schedule that causes it.
+// counterexamples maps each violation to the shortest schedule that causes it. [sim.Replay]
+// explains the notation.
 type counterexamples map[sim.Verdict]string
 
 // Two owners each acquire twice and release twice, and the key can expire at any step. The
@@ -34,19 +36,19 @@ func TestEveryOrder(t *testing.T) {
 		schedules int             // the shortest are tried first; 0 means all
 		want      counterexamples // nil if the protocol is safe
 	}{
-		{name: "chapter 5", search: search{protocol: tokenList(s)}},
+		{name: "token list", search: search{protocol: tokenList(s)}},
 		{
-			name:   "chapter 5, an old handle, long",
+			name:   "token list, an old handle",
 			search: search{protocol: tokenList(s), outerFirst: true},
 			long:   true,
 		},
 		{
-			name:   "chapter 5, a crash, long",
+			name:   "token list, a crash",
 			search: search{protocol: tokenList(s), crashes: 1},
 			long:   true,
 		},
 		{
-			name:   "chapter 5, a renewal and a crash, long",
+			name:   "token list, a renewal and a crash",
 			search: search{protocol: tokenList(s), extend: s.extend, crashes: 1},
 			long:   true,
 		},
@@ -131,7 +133,7 @@ func TestEveryOrderOfTheLock(t *testing.T) {
 		plan.Budget.Renewals = 0
 		requireFinds(t, plan, nil)
 	})
-	t.Run("a renewal and a crash, long", func(t *testing.T) {
+	t.Run("a renewal and a crash", func(t *testing.T) {
 		skipUnlessLong(t)
 		plan.Budget.Renewals = 1
 		plan.Budget.Crashes = 1
@@ -140,7 +142,7 @@ func TestEveryOrderOfTheLock(t *testing.T) {
 }
 
 func skipUnlessLong(t *testing.T) {
-	if sim.Long(1) == 0 {
+	if sim.Long(1) == 0 { // an exhaustive search cannot be scaled down, so 0.1 skips it too
 		t.Skip("takes a minute; set REDISLOCK_LONG=1 to run it")
 	}
 }
@@ -154,7 +156,7 @@ func requireFinds(t *testing.T, plan sim.Plan, want counterexamples) {
 	found := counterexamples{}
 	for _, c := range report.Shortest {
 		found[c.Finding.Verdict] = c.Schedule
-		fmt.Fprintf(t.Output(), "\n%s\n", timeline.Render(c.History, c.Finding, false))
+		fmt.Fprintf(t.Output(), "\n%s\n", timeline.Render(c.History, c.Finding, term.NoColour))
 	}
 	if len(want) > 0 {
 		require.Equal(t, want, found)

@@ -18,9 +18,13 @@ import (
 var ctx = context.Background()
 
 const (
-	ttl      = 30 * time.Second
-	redisKey = "lock:order:1"
+	ttl          = 30 * time.Second
+	redisKey     = "lock:order:1"
+	loadingError = "LOADING Redis is loading the dataset in memory"
 )
+
+// always is a fault count that no retries exhaust.
+const always = 1000
 
 // fixture is a simulated Redis and one client that holds order:1.
 type fixture struct {
@@ -57,8 +61,7 @@ func (f *fixture) mustAcquire(ttl time.Duration) *reentrant.Lock {
 // valueFor returns the key's value while these handles hold it: the owner ID, the token that
 // created the key, and the token of every holder.
 func (f *fixture) valueFor(holders ...*reentrant.Lock) string {
-	owner, _, _ := strings.Cut(f.node.Value(redisKey), ":")
-	value := owner + ":" + holders[0].Token()
+	value := f.ownerID(redisKey) + ":" + holders[0].Token()
 	for _, lock := range holders {
 		value += "," + lock.Token()
 	}
@@ -68,10 +71,19 @@ func (f *fixture) valueFor(holders ...*reentrant.Lock) string {
 // depth returns how many acquisitions the key lists.
 func (f *fixture) depth() int { return strings.Count(f.node.Value(redisKey), ",") }
 
+// removeTTL makes the key persistent, as an operator's PERSIST would.
+func (f *fixture) removeTTL() { f.node.Set(redisKey, f.node.Value(redisKey), 0) }
+
+// ownerID returns the ID of the owner that holds a key.
+func (f *fixture) ownerID(key string) string {
+	id, _, _ := strings.Cut(f.node.Value(key), ":")
+	return id
+}
+
 // failReleases applies a fault, LoseRequest or LoseReply, to every release until heal is called.
 func failReleases(fault func(m resp.Match, times int)) (heal func()) {
 	var healed atomic.Bool
-	fault(func(args []string) bool { return !healed.Load() && resp.Releases(args) }, 1000)
+	fault(func(args []string) bool { return !healed.Load() && resp.Releases(args) }, always)
 	return func() { healed.Store(true) }
 }
 

@@ -72,7 +72,7 @@ func TestStaleHandleOfTheSameOwner(t *testing.T) {
 func TestReentryAfterTheLease(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		f.At(9 * time.Second)
-		f.node.Refuse("LOADING Redis is loading the dataset in memory")
+		f.node.Refuse(loadingError)
 		f.At(29800 * time.Millisecond) // the deadline was 29.698s, the key expires at 30s
 		requireLost(f, f.outer)
 		f.node.Accept()
@@ -120,15 +120,15 @@ func TestLateGrantSparesANewerLease(t *testing.T) {
 			return err
 		}
 		f.client.Redis().AddHook(sim.HookFunc(hook))
-		var late error
+		var lateErr error
 		f.client.Do(func() {
-			_, late = f.locker.TryLock(f.ownerCtx, "order:2", 200*time.Millisecond)
+			_, lateErr = f.locker.TryLock(f.ownerCtx, "order:2", 200*time.Millisecond)
 		})
 		f.At(250 * time.Millisecond)
 		lock, err := f.locker.TryLock(f.ownerCtx, "order:2", ttl)
 		require.NoError(f, err)
 		f.At(time.Minute)
-		require.ErrorContains(f, late, "after the lease")
+		require.ErrorContains(f, lateErr, "after the lease")
 		require.NoError(f, lock.Context().Err())
 		require.NoError(f, lock.Unlock(ctx))
 	})

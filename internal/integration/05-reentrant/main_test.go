@@ -1,3 +1,5 @@
+// Package reentrant_test tests how the nested acquisitions of lock 05 share one key, mostly in the
+// simulator. It also model-checks the chapter's protocol against flawed alternatives.
 package reentrant_test
 
 import (

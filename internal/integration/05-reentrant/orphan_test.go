@@ -72,10 +72,10 @@ func TestFailedAcquireIsRememberedAcrossUnlocks(t *testing.T) {
 // The owner's next Unlock removes that token.
 func TestNextUnlockRemovesDuplicateOfBusyAttempt(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		b := reentrant.WithOwner(ctx)
+		otherOwner := reentrant.WithOwner(ctx)
 		first := f.client.DeliverLate(resp.Acquires)
 		err := errors.New("TryLock has not returned")
-		f.client.Do(func() { _, err = f.locker.TryLock(b, "order:1", ttl) })
+		f.client.Do(func() { _, err = f.locker.TryLock(otherOwner, "order:1", ttl) })
 		f.At(200 * time.Millisecond)
 		f.client.Partition()
 		f.client.Heal()
@@ -83,7 +83,7 @@ func TestNextUnlockRemovesDuplicateOfBusyAttempt(t *testing.T) {
 		require.ErrorIs(f, err, reentrant.ErrNotAcquired)
 		require.NoError(f, f.outer.Unlock(ctx))
 		first.Deliver()
-		lock, err := f.locker.TryLock(b, "order:1", ttl)
+		lock, err := f.locker.TryLock(otherOwner, "order:1", ttl)
 		require.NoError(f, err)
 		require.Equal(f, 2, f.depth())
 		require.NoError(f, lock.Unlock(ctx))
@@ -166,7 +166,7 @@ func TestOrphanIsRememberedAcrossAnOutage(t *testing.T) {
 		heal := failReleases(f.client.LoseRequest)
 		require.Error(f, f.outer.Unlock(ctx))
 		heal()
-		f.node.Refuse("LOADING Redis is loading the dataset in memory")
+		f.node.Refuse(loadingError)
 		var wg sync.WaitGroup
 		for i := range 500 {
 			wg.Go(func() {

@@ -40,16 +40,17 @@ func TestOwnerIDIsRandom(t *testing.T) {
 		host, err := os.Hostname()
 		require.NoError(f, err)
 		require.NotContains(f, value, host)
-		require.NotEqual(f, strconv.Itoa(os.Getpid()), value[:32])
+		id := f.ownerID(redisKey)
+		require.NotEqual(f, strconv.Itoa(os.Getpid()), id)
 		require.NoError(f, inner.Unlock(ctx))
 
 		_, err = f.locker.TryLock(f.ownerCtx, "order:2", ttl)
 		require.NoError(f, err)
-		require.Equal(f, value[:32], f.node.Value("lock:order:2")[:32], "same owner, same ID")
+		require.Equal(f, id, f.ownerID("lock:order:2"), "same owner, same ID")
 		for range 100 {
 			lock, err := f.locker.TryLock(reentrant.WithOwner(ctx), "order:3", ttl)
 			require.NoError(f, err)
-			require.NotEqual(f, value[:32], f.node.Value("lock:order:3")[:32])
+			require.NotEqual(f, id, f.ownerID("lock:order:3"))
 			require.NoError(f, lock.Unlock(ctx))
 		}
 	})
@@ -153,7 +154,7 @@ func TestTwoLockersOfOneOwner(t *testing.T) {
 // Neither of two Lockers gives a persistent key a TTL while the other holds it. The last one does.
 func TestTwoLockersLeaveAPersistedKey(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		f.node.Set(redisKey, f.node.Value(redisKey), 0)
+		f.removeTTL()
 		long, err := reentrant.New(f.client.Redis()).TryLock(f.ownerCtx, "order:1", time.Hour)
 		require.NoError(f, err)
 		f.At(11 * time.Second) // the first Locker has renewed

@@ -3,6 +3,7 @@ package reentrant_test
 import (
 	"context"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -81,19 +82,20 @@ func TestReleaseOfAnUnknownToken(t *testing.T) {
 // A long-lived outer lock does not keep a released inner handle, or its context values, in memory.
 func TestReleasedHandleIsGarbageCollected(t *testing.T) {
 	type request struct{ body []byte }
+	type requestKey struct{}
 	withOuterLock(t, func(f *fixture) {
-		var forgotten weak.Pointer[request]
+		var requestRef weak.Pointer[request]
 		func() {
 			r := &request{body: make([]byte, 1<<10)}
-			forgotten = weak.Make(r)
-			requestCtx := context.WithValue(f.ownerCtx, new(int), r)
+			requestRef = weak.Make(r)
+			requestCtx := context.WithValue(f.ownerCtx, requestKey{}, r)
 			lock, err := f.locker.TryLock(requestCtx, "order:1", ttl)
 			require.NoError(f, err)
 			require.NoError(f, lock.Unlock(ctx))
 		}()
 		for range 100 {
 			runtime.GC()
-			if forgotten.Value() == nil {
+			if requestRef.Value() == nil {
 				return
 			}
 			f.At(f.Now() + time.Second)
@@ -117,29 +119,27 @@ func TestReleaseWithoutMemory(t *testing.T) {
 	}
 	require.NoError(t, rdb.ConfigSet(ctx, "maxmemory", "1").Err())
 	value := rdb.Get(ctx, redisKey).Val()
-	for _, refused := range []func() (*reentrant.Lock, error){
-		func() (*reentrant.Lock, error) { return locker.TryLock(ownerCtx, "order:1", ttl) },
-		func() (*reentrant.Lock, error) { return locker.TryLock(ctx, "order:2", ttl) },
-	} {
-		_, err := refused()
+	_, nestedErr := locker.TryLock(ownerCtx, "order:1", ttl)
+	_, newErr := locker.TryLock(ctx, "order:2", ttl)
+	for _, err := range []error{nestedErr, newErr} {
 		require.ErrorContains(t, err, "OOM")
 		require.NotErrorIs(t, err, reentrant.ErrNotAcquired)
 	}
 	require.Equal(t, value, rdb.Get(ctx, redisKey).Val())
-	require.NoError(t, held[0].Extend(ctx, ttl))
+	outer := held[0]
+	require.NoError(t, outer.Extend(ctx, ttl))
 
-	for i := 2; i >= 0; i-- {
-		require.NoError(t, held[i].Unlock(ctx))
-		require.ErrorIs(t, held[i].Unlock(ctx), reentrant.ErrNotHeld)
-		if i == 0 {
-			break
-		}
-		value = strings.TrimSuffix(value, ","+held[i].Token())
+	for _, inner := range slices.Backward(held[1:]) {
+		require.NoError(t, inner.Unlock(ctx))
+		require.ErrorIs(t, inner.Unlock(ctx), reentrant.ErrNotHeld)
+		value = strings.TrimSuffix(value, ","+inner.Token())
 		require.Equal(t, value, rdb.Get(ctx, redisKey).Val())
 		remaining := rdb.PTTL(ctx, redisKey).Val()
 		require.Positive(t, remaining)
 		require.LessOrEqual(t, remaining, ttl)
-		require.NoError(t, held[0].Context().Err())
+		require.NoError(t, outer.Context().Err())
 	}
+	require.NoError(t, outer.Unlock(ctx))
+	require.ErrorIs(t, outer.Unlock(ctx), reentrant.ErrNotHeld)
 	require.Zero(t, rdb.Exists(ctx, redisKey).Val())
 }

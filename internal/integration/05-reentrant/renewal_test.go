@@ -107,7 +107,7 @@ func TestLateRenewalLeavesAPersistedKey(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		late := f.client.DeliverLate(resp.Extends) // the renewal at 10s
 		f.At(10*time.Second + 300*time.Millisecond)
-		f.node.Set(redisKey, f.node.Value(redisKey), 0)
+		f.removeTTL()
 		inner := f.mustAcquire(time.Hour)
 		late.Deliver()
 		f.At(time.Minute)

@@ -68,17 +68,17 @@ func TestDuplicateAcquireAfterReleaseBlocksForOneTTL(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		f.At(time.Second)
 		late := f.client.DeliverLate(resp.Acquires)
-		var unlock error
+		var unlockErr error
 		f.client.Do(func() {
 			inner, err := f.locker.TryLock(f.ownerCtx, "order:1", ttl)
 			require.NoError(f, err)
-			unlock = inner.Unlock(ctx)
+			unlockErr = inner.Unlock(ctx)
 		})
 		f.At(1200 * time.Millisecond)
 		f.client.Partition() // breaks the connection, which causes a retry
 		f.client.Heal()
 		f.At(2 * time.Second)
-		require.NoError(f, unlock)
+		require.NoError(f, unlockErr)
 		require.Equal(f, f.valueFor(f.outer), f.node.Value(redisKey))
 		late.Deliver()
 		f.At(3 * time.Second)

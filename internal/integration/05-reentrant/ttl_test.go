@@ -136,7 +136,7 @@ func TestInnerRenewalKeepsOuterDeadline(t *testing.T) {
 func TestPersistedKey(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		value := f.node.Value(redisKey)
-		f.node.Set(redisKey, value, 0)
+		f.removeTTL()
 		inner := f.mustAcquire(5 * time.Second)
 		require.Equal(f, sim.Forever, f.node.TTL(redisKey))
 		require.NoError(f, inner.Unlock(ctx))

@@ -25,6 +25,9 @@ const (
 	entriesKey = "places:{lock:order:1}"
 )
 
+// always is a fault count that no retries exhaust.
+const always = 1000
+
 // client is a simulated process that competes for order:1.
 type client struct {
 	*sim.Client
@@ -88,7 +91,10 @@ func (c *client) release() {
 }
 
 // enqueues matches an acquire that has the extra arguments for joining the queue.
-func enqueues(args []string) bool { return resp.Acquires(args) && len(args) > 8 }
+func enqueues(args []string) bool {
+	const tryLockArgs = 8 // EVAL, script, numkeys, three keys, token and TTL
+	return resp.Acquires(args) && len(args) > tryLockArgs
+}
 
 // publishWakeup sends a waiter a spurious message with the token from its queue entry, which has
 // the form "expiry token ttl". It returns the number of subscribers that received it.

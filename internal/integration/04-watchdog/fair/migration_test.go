@@ -25,32 +25,36 @@ func migrateSlot(w *sim.World, c *sim.Client, from, to time.Duration) {
 	c.Redis().AddHook(sim.HookFunc(
 		func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 			migrating := from <= w.Now() && w.Now() < to
-			if migrating && cmd.Name() == "eval" && cmd.Args()[2] != 1 {
+			multiKey := cmd.Name() == "eval" && cmd.Args()[2] != 1 // EVAL script numkeys
+			if migrating && multiKey {
 				return clusterError("TRYAGAIN Multiple keys request during rehashing of slot")
 			}
 			return next(ctx, cmd)
 		}))
 }
 
+// The release is first refused by an outage, and its retry by the migration. Unlock then falls back
+// to the single-key script.
 func TestReleaseFallsBackWhenMigrationFollowsOutage(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		node := w.Node("Redis")
 		a := w.Client("A", node)
 		migrateSlot(w, a, 100*time.Millisecond, time.Hour)
-		lock, err := fair.New(a.Redis()).TryLock(context.Background(), "order:1", time.Minute)
+		lock, err := fair.New(a.Redis()).TryLock(ctx, "order:1", time.Minute)
 		require.NoError(w, err)
 
 		node.Refuse("CLUSTERDOWN The cluster is down")
 		time.AfterFunc(100*time.Millisecond, node.Accept)
-		require.NoError(w, lock.Unlock(context.Background()))
+		require.NoError(w, lock.Unlock(ctx))
 	})
 }
 
+// A joins the queue, but acquires the lock with the single-key script during the migration. Its
+// queue entry must be gone after Unlock.
 func TestWaiterThatBypassedQueueLeavesNoEntry(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		ctx := context.Background()
 		node := w.Node("Redis")
-		node.Set("lock:order:1", "another client", 200*time.Millisecond)
+		node.Set(redisKey, "another client", 200*time.Millisecond)
 		a := w.Client("A", node)
 		migrateSlot(w, a, 100*time.Millisecond, 2*time.Second)
 		lock, err := fair.New(a.Redis()).Lock(ctx, "order:1", time.Minute)
@@ -58,6 +62,6 @@ func TestWaiterThatBypassedQueueLeavesNoEntry(t *testing.T) {
 
 		w.At(2100 * time.Millisecond)
 		require.NoError(w, lock.Unlock(ctx))
-		require.Zero(w, a.Redis().ZCard(ctx, "queue:{lock:order:1}").Val())
+		require.Zero(w, a.Redis().ZCard(ctx, queueKey).Val())
 	})
 }

@@ -101,46 +101,58 @@ func TestFreeLockIsKeptForFirstWaiter(t *testing.T) {
 // B's Lock times out at 5.101s. Whatever is in flight at that moment, C is not delayed.
 func TestTimedOutWaiterDoesNotDelayTheNext(t *testing.T) {
 	for name, tt := range map[string]struct {
-		steps func(w *sim.World, a, b, c *client)
-		next  string
+		steps    func(w *sim.World, a, b, c *client)
+		wantNext string // a pattern for the second acquisition
 	}{
-		"before the release": {func(w *sim.World, a, _, _ *client) {
-			w.At(6 * time.Second)
-			a.release()
-		}, `C 6s`},
-		"with its wake-up pending": {func(w *sim.World, a, b, _ *client) {
-			w.At(5 * time.Second)
-			b.Freeze()
-			a.release()
-			w.At(5200 * time.Millisecond)
-			b.Thaw() // the wake-up arrives after B's deadline
-		}, `C 5\.2s`},
-		"with its last poll in flight": {func(w *sim.World, a, b, c *client) {
-			w.At(4500 * time.Millisecond) // B polls at least twice a second
-			late := b.DeliverLate(resp.Acquires)
-			w.At(5500 * time.Millisecond)
-			late.Deliver()
-			w.At(5600 * time.Millisecond)
-			require.EqualValues(w, 1, c.Redis().ZCard(ctx, queueKey).Val(), "only C waits")
-			w.At(6 * time.Second)
-			a.release()
-		}, `C 6s`},
-		"after the release, with all its polls lost": {func(w *sim.World, a, b, _ *client) {
-			w.At(4 * time.Second)
-			b.LoseRequest(resp.Acquires, 1000)
-			w.At(4900 * time.Millisecond)
-			a.release()
-		}, `C 5\.1`},
+		"before the release": {
+			steps: func(w *sim.World, a, _, _ *client) {
+				w.At(6 * time.Second)
+				a.release()
+			},
+			wantNext: `C 6s`,
+		},
+		"with its wake-up pending": {
+			steps: func(w *sim.World, a, b, _ *client) {
+				w.At(5 * time.Second)
+				b.Freeze()
+				a.release()
+				w.At(5200 * time.Millisecond)
+				b.Thaw() // the wake-up arrives after B's deadline
+			},
+			wantNext: `C 5\.2s`,
+		},
+		"with its last poll in flight": {
+			steps: func(w *sim.World, a, b, c *client) {
+				w.At(4500 * time.Millisecond) // B polls at least twice a second
+				late := b.DeliverLate(resp.Acquires)
+				w.At(5500 * time.Millisecond)
+				late.Deliver()
+				w.At(5600 * time.Millisecond)
+				require.EqualValues(w, 1, c.Redis().ZCard(ctx, queueKey).Val(), "only C waits")
+				w.At(6 * time.Second)
+				a.release()
+			},
+			wantNext: `C 6s`,
+		},
+		"after the release, with all its polls lost": {
+			steps: func(w *sim.World, a, b, _ *client) {
+				w.At(4 * time.Second)
+				b.LoseRequest(resp.Acquires, always)
+				w.At(4900 * time.Millisecond)
+				a.release()
+			},
+			wantNext: `C 5\.1`,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			order := simulate(t, func(w *sim.World, first, second, third, _ *client) {
-				second.timeout = 5 * time.Second
-				lockInOrder(w, first, second, third)
-				tt.steps(w, first, second, third)
+			order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
+				b.timeout = 5 * time.Second
+				lockInOrder(w, a, b, c)
+				tt.steps(w, a, b, c)
 				w.At(10 * time.Second)
 			})
 			require.Len(t, order, 2)
-			require.Regexp(t, "^"+tt.next, order[1])
+			require.Regexp(t, "^"+tt.wantNext, order[1])
 		})
 	}
 }
@@ -164,7 +176,7 @@ func TestShortEntryDoesNotExpireTheQueue(t *testing.T) {
 func TestHugeBackoffDoesNotOverflow(t *testing.T) {
 	simulate(t, func(w *sim.World, a, _, _, _ *client) {
 		w.Nodes()[0].Set(redisKey, "another client", time.Second)
-		a.locker = fair.New(a.Redis(), fair.WithBackoff(1, math.MaxInt64))
+		a.locker = fair.New(a.Redis(), fair.WithBackoff(time.Nanosecond, math.MaxInt64))
 		lockInOrder(w, a)
 		w.At(2 * time.Second)
 		require.NotNil(w, a.lock)
@@ -173,17 +185,23 @@ func TestHugeBackoffDoesNotOverflow(t *testing.T) {
 
 // B's TTL is shorter than its polling interval. B is next even if its wake-up is lost.
 func TestTTLShorterThanPollInterval(t *testing.T) {
-	for lost, next := range []string{"^B 3s", "^B ([5-9]|10)"} {
+	for _, tt := range []struct {
+		lostWakeups int
+		wantNext    string // a pattern for the second acquisition
+	}{
+		{lostWakeups: 0, wantNext: "^B 3s"},
+		{lostWakeups: 1, wantNext: "^B ([5-9]|10)"}, // at its next poll
+	} {
 		order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
 			b.locker = fair.New(b.Redis(), fair.WithBackoff(time.Second, 10*time.Second))
 			b.ttl = time.Second
 			lockInOrder(w, a, b, c)
 			w.At(3 * time.Second)
-			b.LoseMessages(lost)
+			b.LoseMessages(tt.lostWakeups)
 			a.release()
 			w.At(11 * time.Second)
 		})
 		require.Len(t, order, 2)
-		require.Regexp(t, next, order[1])
+		require.Regexp(t, tt.wantNext, order[1])
 	}
 }

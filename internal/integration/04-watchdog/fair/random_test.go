@@ -2,10 +2,8 @@ package fair_test
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"math/rand/v2"
-	"slices"
 	"testing"
 	"time"
 
@@ -17,13 +15,6 @@ import (
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
-)
-
-const (
-	// entryTTL is how long a queue entry outlives its last poll, with the default backoff.
-	entryTTL = 3 * time.Second
-	// maxIdle is how long the lock may be free while a client waits: one poll, plus a retry.
-	maxIdle = 600 * time.Millisecond
 )
 
 // Five clients compete under random crashes, partitions and message loss. Every run must keep
@@ -122,92 +113,4 @@ func publishStaleWakeups(w *sim.World, rng *rand.Rand) {
 		}
 		maps.Copy(lastSeen, entries)
 	}
-}
-
-// waiter is the state of a pending Lock call, reconstructed from the history.
-type waiter struct {
-	queued              bool
-	firstPoll, lastPoll time.Duration
-	partitioned         bool // it may have lost its queue entry
-}
-
-// entitled reports whether the fairness guarantee applies to the waiter.
-func (w *waiter) entitled() bool { return w.queued && !w.partitioned }
-
-// fairnessChecker replays a history and collects violations of FIFO order and prompt handoff.
-type fairnessChecker struct {
-	waiters      map[string]*waiter
-	idle         bool // the lock is free although an entitled client waits
-	idleSince    time.Duration
-	blockedUntil time.Duration // when the queue entries of crashed waiters have expired
-	violations   []string
-}
-
-func checkFairness(history *sim.History) []string {
-	c := fairnessChecker{waiters: map[string]*waiter{}}
-	for _, e := range history.Events {
-		c.trackWaiter(e)
-		c.checkIdle(e)
-	}
-	return c.violations
-}
-
-func (c *fairnessChecker) trackWaiter(e sim.Event) {
-	if e.Kind == sim.Call {
-		c.waiters[e.Client] = &waiter{}
-		return
-	}
-	w, waiting := c.waiters[e.Client]
-	if !waiting {
-		return
-	}
-	switch {
-	case e.Kind == sim.Command && e.Text == "acquire":
-		if !w.queued {
-			w.queued = true
-			w.firstPoll = e.At
-		}
-		w.lastPoll = e.At
-	case e.Kind == sim.Fault && e.Text == "is partitioned":
-		w.partitioned = true
-	case e.Kind == sim.Fault && e.Text == sim.Crashes:
-		c.blockedUntil = max(c.blockedUntil, w.lastPoll+entryTTL)
-		delete(c.waiters, e.Client)
-	case e.Kind == sim.Return:
-		delete(c.waiters, e.Client)
-	case e.Kind == sim.Enter:
-		delete(c.waiters, e.Client)
-		c.checkOrder(e, w)
-	}
-}
-
-// checkOrder reports each earlier waiter with a live queue entry that the winner has overtaken.
-func (c *fairnessChecker) checkOrder(e sim.Event, winner *waiter) {
-	for name, w := range c.waiters {
-		if w.entitled() && w.firstPoll < winner.firstPoll && e.At-w.lastPoll < entryTTL {
-			c.report(e, "%s (queued at %v) overtakes %s (queued at %v)",
-				e.Client, winner.firstPoll, name, w.firstPoll)
-		}
-	}
-}
-
-// checkIdle reports a lock that stays free for too long while a client waits.
-func (c *fairnessChecker) checkIdle(e sim.Event) {
-	contended := slices.ContainsFunc(slices.Collect(maps.Values(c.waiters)), (*waiter).entitled)
-	touchesKey := e.Key == redisKey && (e.Kind == sim.Command || e.Kind == sim.Expire)
-	switch {
-	case !contended, touchesKey && e.After != "":
-		c.idle = false
-	case touchesKey && e.Before != "" && !c.idle:
-		c.idle = true
-		c.idleSince = e.At
-	}
-	if c.idle && e.At-max(c.idleSince, c.blockedUntil) > maxIdle {
-		c.report(e, "the lock has been free since %v although a client waits", c.idleSince)
-		c.idle = false
-	}
-}
-
-func (c *fairnessChecker) report(e sim.Event, format string, args ...any) {
-	c.violations = append(c.violations, e.At.String()+": "+fmt.Sprintf(format, args...))
 }

@@ -17,7 +17,6 @@ import (
 // The whole queue waits for the woken waiter, so it must not retry at its polling interval.
 func TestWokenWaiterRetriesQuickly(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		ctx := context.Background()
 		node := w.Node("Redis")
 		held, err := fair.New(w.Client("A", node).Redis()).TryLock(ctx, "order:1", time.Minute)
 		require.NoError(w, err)
@@ -33,19 +32,20 @@ func TestWokenWaiterRetriesQuickly(t *testing.T) {
 	})
 }
 
+// A's first attempt arrives after its Lock has timed out, and must not leave A in the queue.
 func TestDelayedAttemptDoesNotRequeueWaiter(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		node := w.Node("Redis")
-		node.Set("lock:order:1", "another client", time.Hour)
+		node.Set(redisKey, "another client", time.Hour)
 		a := w.Client("A", node)
 		firstAttempt := a.DeliverLate(resp.Acquires)
-		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+		waitCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
 		defer cancel()
-		_, err := fair.New(a.Redis()).Lock(ctx, "order:1", time.Minute)
+		_, err := fair.New(a.Redis()).Lock(waitCtx, "order:1", time.Minute)
 		require.ErrorIs(w, err, fair.ErrNotAcquired)
 
 		firstAttempt.Deliver()
 		w.At(2100 * time.Millisecond)
-		require.Zero(w, a.Redis().ZCard(context.Background(), "queue:{lock:order:1}").Val())
+		require.Zero(w, a.Redis().ZCard(ctx, queueKey).Val())
 	})
 }

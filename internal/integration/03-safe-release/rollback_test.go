@@ -1,0 +1,50 @@
+package saferelease_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/require"
+
+	saferelease "example.com/redislock/03-safe-release"
+	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/sim/timeline"
+)
+
+// With Redis down, TryLock returns after one request timeout. Any rollback runs in the background.
+func TestTryLockDoesNotWaitForRollback(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.Node("Redis")
+		node.Crash()
+		_, err := saferelease.New(w.Client("A", node).Redis()).TryLock(ctx, "order:1", ttl)
+		require.Error(w, err)
+		require.LessOrEqual(w, w.Now(), 2*time.Second)
+	})
+}
+
+// The rollback runs on a goroutine where the caller cannot recover. A hook that panics there must
+// not crash the process.
+// Covers C6 in docs/faults.md.
+func TestPanicDuringRollbackIsContained(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		a := w.Client("A", w.Node("Redis"))
+		panicked := false
+		hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+			if cmd.Name() == "eval" && strings.HasPrefix(cmd.Args()[1].(string), "-- release") {
+				panicked = true
+				panic("faulty hook")
+			}
+			return next(ctx, cmd)
+		}
+		a.Redis().AddHook(sim.HookFunc(hook))
+		a.LoseReply(resp.Acquires, always)
+		_, err := saferelease.New(a.Redis()).TryLock(ctx, "order:1", time.Minute)
+		require.Error(w, err)
+		w.At(10 * time.Second)
+		require.True(w, panicked)
+	})
+}
