@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	redlock "example.com/redislock/06-redlock"
@@ -32,12 +34,16 @@ func TestAcquireNeedsQuorum(t *testing.T) {
 				require.NoError(f, lock.Unlock(ctx))
 				f.At(2 * time.Second)
 				f.requireNoKeys()
+
+				// A bare majority is sufficient.
 				for _, dead := range f.nodes[quorum:] {
 					dead.Crash()
 				}
 				lock = f.mustAcquire(client)
 				require.NoError(f, lock.Unlock(ctx))
 				f.At(10 * time.Second)
+
+				// One node fewer is not, and the error names every node that is down.
 				f.nodes[quorum-1].Crash()
 				_, err := client.TryLock(ctx, "order:1", ttl)
 				require.Error(f, err)
@@ -58,25 +64,25 @@ func TestAcquireNeedsQuorum(t *testing.T) {
 
 // By default go-redis dials five times, which delays the error.
 func TestAcquireReportsRefusedConnections(t *testing.T) {
-	for dials, tc := range map[int]struct {
-		wantErr string
-		after   time.Duration
+	for name, tc := range map[string]struct {
+		dialerRetries int
+		wantDelay     time.Duration
 	}{
-		0: {"dial sim: connection refused", 400 * time.Millisecond},
-		1: {"dial sim: connection refused", 0},
+		"default dials": {dialerRetries: 0, wantDelay: 400 * time.Millisecond},
+		"one dial":      {dialerRetries: 1, wantDelay: 0},
 	} {
-		t.Run(fmt.Sprint("DialerRetries=", dials), func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			withNodes(t, 3, func(f *fixture) {
-				nodes := f.redisClients(func(o *redis.Options) { o.DialerRetries = dials })
-				locker, err := redlock.New(nodes)
+				setRetries := func(o *redis.Options) { o.DialerRetries = tc.dialerRetries }
+				locker, err := redlock.New(f.redisClients(setRetries))
 				require.NoError(f, err)
 				f.nodes[1].Crash()
 				f.nodes[2].Crash()
 				_, err = locker.TryLock(ctx, "order:1", ttl)
-				require.ErrorContains(f, err, "node 2: "+tc.wantErr)
-				require.ErrorContains(f, err, "node 3: "+tc.wantErr)
-				require.WithinRange(f, time.Now(), f.start.Add(tc.after),
-					f.start.Add(tc.after+instant))
+				require.ErrorContains(f, err, "node 2: dial sim: connection refused")
+				require.ErrorContains(f, err, "node 3: dial sim: connection refused")
+				require.GreaterOrEqual(f, f.Now(), tc.wantDelay)
+				require.LessOrEqual(f, f.Now(), tc.wantDelay+instant)
 				f.At(time.Minute)
 				f.requireNoKeys()
 			})
@@ -87,16 +93,16 @@ func TestAcquireReportsRefusedConnections(t *testing.T) {
 // The lock is reported busy only if the nodes that did not reply are too few to form a quorum.
 func TestBusyVersusUnknownOutcome(t *testing.T) {
 	for name, tc := range map[string]struct {
-		hang     int
-		wantBusy bool
+		hungNodes int
+		wantBusy  bool
 	}{
-		"the hung nodes are a quorum": {2, false},
-		"the hung node is a minority": {1, true},
+		"the hung nodes are a quorum": {hungNodes: 2, wantBusy: false},
+		"the hung node is a minority": {hungNodes: 1, wantBusy: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withNodes(t, 3, func(f *fixture) {
 				f.nodes[0].Set(redisKey, otherToken, ttl)
-				for _, n := range f.nodes[1:][:tc.hang] {
+				for _, n := range f.nodes[1:][:tc.hungNodes] {
 					n.Hang()
 				}
 				_, err := f.newClient("A").TryLock(ctx, "order:1", ttl)
@@ -144,57 +150,45 @@ func TestAcquireDoesNotOvertakeOwnRelease(t *testing.T) {
 // With one node hung, two clients each win one vote. Both must eventually acquire the lock.
 // Covers Q7 in docs/faults.md.
 func TestSplitVotesResolve(t *testing.T) {
-	rounds, timeout := 200, 10*time.Second
+	const timeout = 10 * time.Second
+	rounds := 200
 	if sim.RaceDetector {
 		rounds = 10
 	}
-	splits, slowest := 0, time.Duration(0)
+	var slowest time.Duration
 	withNodes(t, 3, func(f *fixture) {
-		clients := []*quorumClient{f.newClient("A"), f.newClient("B")}
+		a, b := f.newClient("A"), f.newClient("B")
 		f.nodes[2].Hang()
-		for range rounds {
-			late := []*sim.Late{
-				clients[0].links[1].DeliverLate(resp.Acquires),
-				clients[1].links[0].DeliverLate(resp.Acquires),
-			}
+		var holders atomic.Int32
+		holdForASecond := func(client *quorumClient) {
 			waitCtx, cancel := context.WithTimeout(ctx, timeout)
-			var holders, got int
-			var mu sync.Mutex
+			defer cancel()
+			lock, err := client.Lock(waitCtx, "order:1", ttl)
+			if !assert.NoError(f, err, "both must acquire within %v", timeout) {
+				return
+			}
+			assert.EqualValues(f, 1, holders.Add(1), "mutual exclusion was violated")
+			time.Sleep(time.Second) // virtual time
+			holders.Add(-1)
+			_ = lock.Unlock(ctx)
+		}
+
+		for range rounds {
+			// A wins N1 and B wins N2, because each one's request to the other node is delayed.
+			aToN2 := a.links[1].DeliverLate(resp.Acquires)
+			bToN1 := b.links[0].DeliverLate(resp.Acquires)
+			start := f.Now()
 			var wg sync.WaitGroup
-			began := f.Now()
-			for _, client := range clients {
-				wg.Go(func() {
-					lock, err := client.Lock(waitCtx, "order:1", ttl)
-					if err != nil {
-						return
-					}
-					mu.Lock()
-					got++
-					holders++
-					if holders > 1 {
-						f.Errorf("two holders")
-					}
-					mu.Unlock()
-					time.Sleep(time.Second)
-					mu.Lock()
-					holders--
-					mu.Unlock()
-					_ = lock.Unlock(ctx)
-				})
-			}
+			wg.Go(func() { holdForASecond(a) })
+			wg.Go(func() { holdForASecond(b) })
 			quiesce()
-			if late[0].Caught() && late[1].Caught() {
-				splits++
-				late[0].Deliver()
-				late[1].Deliver()
-			}
+			require.True(f, aToN2.Caught() && bToN1.Caught(), "the vote was not split")
+			aToN2.Deliver()
+			bToN1.Deliver()
 			wg.Wait()
-			cancel()
-			require.Equal(f, 2, got, "both must acquire within %v", timeout)
-			slowest = max(slowest, f.Now()-began)
+			slowest = max(slowest, f.Now()-start)
 			time.Sleep(10 * time.Second) // let requests to the hung node time out
 		}
 	})
-	require.Equal(t, rounds, splits)
 	t.Logf("slowest of %d rounds: %v, including 2s of work", rounds, slowest)
 }

@@ -13,7 +13,7 @@ import (
 func TestExplore(t *testing.T) {
 	skipIfShort(t)
 	limit := max(500, sim.Long(20_000))
-	t.Run("a node dies", func(t *testing.T) {
+	t.Run("a node crashes", func(t *testing.T) {
 		modelcheck.Run(t, modelcheck.Search{
 			Lock:         locks.Redlock,
 			Clients:      2,
@@ -38,7 +38,7 @@ func TestExploreFindsTheLimits(t *testing.T) {
 	if sim.RaceDetector {
 		t.Skip("too slow under the race detector")
 	}
-	t.Run("a node comes back empty", func(t *testing.T) {
+	t.Run("a node restarts empty", func(t *testing.T) {
 		modelcheck.Run(t, modelcheck.Search{
 			Lock:           locks.Redlock,
 			Clients:        2,

@@ -29,6 +29,12 @@ const (
 	instant = 100 * time.Microsecond
 )
 
+// Arguments of sim.Node's Set and Restart.
+const (
+	noTTL    = 0
+	withData = true
+)
+
 // deadlineFor returns the holder's deadline: the send time plus the TTL, minus the drift margin.
 func deadlineFor(sent, ttl time.Duration) time.Duration {
 	return sent + ttl - ttl/100 - 2*time.Millisecond
@@ -120,6 +126,17 @@ func startCall(run func() error) (poll func() (done bool, err error)) {
 	}
 }
 
+// commandTimes returns when a node executed the named script.
+func commandTimes(history *sim.History, node, script string) (times []time.Duration) {
+	for _, e := range history.Events {
+		if e.Kind == sim.Command && e.Node == node && e.Text == script {
+			times = append(times, e.At)
+		}
+	}
+	return times
+}
+
+// isScript reports whether cmd runs the Lua script whose first line has this name.
 func isScript(cmd redis.Cmder, name string) bool {
 	return strings.Contains(cmd.String(), "-- "+name+":")
 }

@@ -59,17 +59,19 @@ func TestHungMajorityTimesOut(t *testing.T) {
 // A new connection needs several round trips before its first command.
 func TestDefaultTimeoutAllowsForNewConnections(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
+		const roundTrip = 20 * time.Millisecond
 		client := f.newClient("A")
 		for _, link := range client.links {
-			link.Redis().AddHook(delayScript("acquire", 5*20*time.Millisecond))
+			link.Redis().AddHook(delayScript("acquire", 5*roundTrip))
 		}
-		f.AtEnd(func() { time.Sleep(time.Second) }) // virtual time
+		f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
 		lock, err := client.TryLock(ctx, "order:1", time.Second)
 		require.NoError(f, err)
 		require.NoError(f, lock.Unlock(ctx))
 	})
 }
 
+// The default request timeout shrinks with the TTL, but a 60 ms TTL still allows a 4 ms reply.
 func TestShortTTLAllowsForARoundTrip(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
@@ -109,7 +111,7 @@ func TestSlowNodeCatchesUp(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
 		client.links[2].Redis().AddHook(delayScript("release", 20*time.Millisecond))
-		f.AtEnd(func() { time.Sleep(time.Second) }) // virtual time
+		f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
 		for range 50 {
 			require.NoError(f, f.mustAcquire(client).Unlock(ctx))
 		}

@@ -14,9 +14,12 @@ import (
 // Covers Q6 in docs/faults.md.
 func TestQuorumLossIsDetectedWithinOneInterval(t *testing.T) {
 	for name, tc := range map[string]struct {
-		value string
+		value string // what replaces the holder's token; empty for no key
 		cause error
-	}{"gone": {"", redlock.ErrExpired}, "stolen": {thiefToken, redlock.ErrStolen}} {
+	}{
+		"expired": {value: "", cause: redlock.ErrExpired},
+		"stolen":  {value: thiefToken, cause: redlock.ErrStolen},
+	} {
 		t.Run(name, func(t *testing.T) {
 			withNodes(t, 5, func(f *fixture) {
 				lock := f.mustAcquire(f.newClient("A"))
@@ -57,8 +60,10 @@ func TestMinorityLossKeepsLock(t *testing.T) {
 }
 
 func TestLosingHalfTheNodesLosesLock(t *testing.T) {
-	for lost, wantLost := range []bool{false, false, true} {
-		withNodes(t, 4, func(f *fixture) {
+	const nodes = 4
+	for lost := 0; lost <= nodes/2; lost++ {
+		wantLost := lost == nodes/2
+		withNodes(t, nodes, func(f *fixture) {
 			lock := f.mustAcquire(f.newClient("A"))
 			f.At(5 * time.Second)
 			for _, n := range f.nodes[:lost] {
@@ -78,7 +83,7 @@ func TestLosingHalfTheNodesLosesLock(t *testing.T) {
 
 // N3 never granted the lock, so losing the key on N1 leaves one node of three.
 func TestLostVoteStopsCounting(t *testing.T) {
-	for name, value := range map[string]string{"gone": "", "stolen": thiefToken} {
+	for name, value := range map[string]string{"expired": "", "stolen": thiefToken} {
 		t.Run(name, func(t *testing.T) {
 			withNodes(t, 3, func(f *fixture) {
 				f.nodes[2].Hang()
@@ -137,7 +142,7 @@ func TestSlowRollingRestartLosesLock(t *testing.T) {
 			f.At(time.Duration(10*i+1) * time.Minute)
 			n.Crash()
 			f.At(time.Duration(10*i+2) * time.Minute)
-			n.Restart(true)
+			n.Restart(withData)
 			f.At(time.Duration(10*i+3) * time.Minute)
 		}
 		require.ErrorIs(f, lock.Unlock(ctx), redlock.ErrExpired)
@@ -152,7 +157,7 @@ func TestFastRollingRestartKeepsLock(t *testing.T) {
 			f.At(time.Duration(4*i+1) * time.Minute)
 			n.Crash()
 			f.At(time.Duration(4*i+1)*time.Minute + 5*time.Second)
-			n.Restart(true)
+			n.Restart(withData)
 			f.At(time.Duration(4*i+3) * time.Minute)
 			require.NoError(f, lock.Context().Err())
 		}

@@ -1,3 +1,5 @@
+// Package redlock_test model-checks lock 06 and tests it on simulated nodes that hang, crash or
+// disagree. The conformance suite covers it only with a single node.
 package redlock_test
 
 import (

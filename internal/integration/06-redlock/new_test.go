@@ -16,11 +16,10 @@ import (
 func TestNewRejectsMissingAndDuplicateNodes(t *testing.T) {
 	type nodes = []redis.UniversalClient
 	node := func(addr string) redis.UniversalClient {
-		rdb := redis.NewClient(&redis.Options{Addr: addr})
-		t.Cleanup(func() { _ = rdb.Close() })
-		return rdb
+		return closeAtEnd(t, redis.NewClient(&redis.Options{Addr: addr}))
 	}
-	one := node("127.0.0.1:6379")
+	one := node("127.0.0.1:6379") // New compares addresses without connecting
+	otherDB := closeAtEnd(t, redis.NewClient(&redis.Options{Addr: "127.0.0.1:6379", DB: 1}))
 	for name, tc := range map[string]struct {
 		nodes   nodes
 		wantErr string
@@ -42,11 +41,7 @@ func TestNewRejectsMissingAndDuplicateNodes(t *testing.T) {
 		"long IPv6": {
 			nodes{node("[fd00::1]:6379"), node("[FD00:0:0:0:0:0:0:1]:6379")}, "the same server",
 		},
-		"other database": {nodes{one, func() redis.UniversalClient {
-			rdb := redis.NewClient(&redis.Options{Addr: "127.0.0.1:6379", DB: 1})
-			t.Cleanup(func() { _ = rdb.Close() })
-			return rdb
-		}()}, "the same server"},
+		"other database": {nodes{one, otherDB}, "the same server"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := redlock.New(tc.nodes)
@@ -56,14 +51,17 @@ func TestNewRejectsMissingAndDuplicateNodes(t *testing.T) {
 	_, err := redlock.New(nodes{one, node("127.0.0.1:6380"), node("127.0.0.2:6379")})
 	require.NoError(t, err)
 	sentinels := func(name string) redis.UniversalClient {
-		rdb := redis.NewFailoverClient(&redis.FailoverOptions{
+		return closeAtEnd(t, redis.NewFailoverClient(&redis.FailoverOptions{
 			MasterName: name, SentinelAddrs: []string{"127.0.0.1:26379"},
-		})
-		t.Cleanup(func() { _ = rdb.Close() })
-		return rdb
+		}))
 	}
 	_, err = redlock.New(nodes{sentinels("a"), sentinels("b"), sentinels("c")})
 	require.NoError(t, err, "their servers' addresses are not known yet")
+}
+
+func closeAtEnd(t *testing.T, rdb *redis.Client) *redis.Client {
+	t.Cleanup(func() { _ = rdb.Close() })
+	return rdb
 }
 
 // Four nodes tolerate no more failures than three.

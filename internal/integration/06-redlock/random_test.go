@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,18 +27,23 @@ func TestRandomFaultsKeepLeasesValid(t *testing.T) {
 		seeds = 5
 	}
 	seeds = max(seeds, sim.Long(500))
-	totals := sim.Once(t, func() (totals tally) {
+	total := sim.Once(t, func() *successes {
+		total := &successes{}
 		for seed := range seeds {
-			t.Run(fmt.Sprint("seed ", seed),
-				func(t *testing.T) { runRandomSchedule(t, uint64(seed), &totals) })
+			t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+				runRandomSchedule(t, uint64(seed), total)
+			})
 		}
-		return totals
+		return total
 	})
-	t.Logf("%d acquisitions and %d successful Extends in %d schedules", totals.acquired,
-		totals.extended, seeds)
-	require.Greater(t, totals.acquired, seeds, "too few acquisitions for a meaningful test")
-	require.Positive(t, totals.extended)
+	acquired, extended := int(total.acquired.Load()), int(total.extended.Load())
+	t.Logf("%d acquisitions and %d successful Extends in %d schedules", acquired, extended, seeds)
+	require.Greater(t, acquired, seeds, "too few acquisitions for a meaningful test")
+	require.Positive(t, extended)
 }
+
+// successes counts the calls that succeeded, to show that the schedules test something.
+type successes struct{ acquired, extended atomic.Int64 }
 
 // worker is a client with at most one lock and one call in progress.
 type worker struct {
@@ -48,8 +53,11 @@ type worker struct {
 	busy bool
 }
 
-// start calls run in a goroutine unless the worker is busy. Its result replaces the worker's lock.
-func (w *worker) start(wg *sync.WaitGroup, run func(lock *redlock.Lock) *redlock.Lock) {
+// A call receives the lock that its worker holds, or nil, and returns the one it holds afterwards.
+type call func(ctx context.Context, held *redlock.Lock) *redlock.Lock
+
+// start runs the call in a goroutine, unless the worker is busy.
+func (w *worker) start(wg *sync.WaitGroup, timeout time.Duration, run call) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.busy {
@@ -58,7 +66,9 @@ func (w *worker) start(wg *sync.WaitGroup, run func(lock *redlock.Lock) *redlock
 	w.busy = true
 	lock := w.lock
 	wg.Go(func() {
-		after := run(lock)
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		after := run(ctx, lock)
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.lock = after
@@ -66,123 +76,160 @@ func (w *worker) start(wg *sync.WaitGroup, run func(lock *redlock.Lock) *redlock
 	})
 }
 
-// tally counts successful operations.
-type tally struct{ acquired, extended int }
+// schedule is the state of one random run.
+type schedule struct {
+	*fixture
+	random  *rand.Rand
+	total   *successes
+	workers []*worker
+	calls   sync.WaitGroup
 
-func runRandomSchedule(t *testing.T, seed uint64, totals *tally) {
+	hung, down map[*sim.Node]bool
+	delayed    []*sim.Late // requests that the network holds back
+}
+
+func runRandomSchedule(t *testing.T, seed uint64, total *successes) {
 	random := rand.New(rand.NewPCG(seed, 6))
-	ttls := []time.Duration{3 * time.Second, 5 * time.Second, ttl, 2 * ttl}
-	slow := redlock.WithRequestTimeout(time.Second) // so that delayed replies still count
-	anyScript := resp.Named("acquire", "extend", "release")
-	withNodes(t, 3+2*random.IntN(2), func(f *fixture) {
-		workers := []*worker{
-			{quorumClient: f.newClient("A", slow)}, {quorumClient: f.newClient("B", slow)},
+	nodes := pick(random, 3, 5)
+	withNodes(t, nodes, func(f *fixture) {
+		s := &schedule{
+			fixture: f,
+			random:  random,
+			total:   total,
+			hung:    map[*sim.Node]bool{},
+			down:    map[*sim.Node]bool{},
 		}
-		var wg sync.WaitGroup
-		var mu sync.Mutex
-		count := func(err error, n *int) {
-			mu.Lock()
-			defer mu.Unlock()
-			if err == nil {
-				*n++
-			}
+		longTimeout := redlock.WithRequestTimeout(time.Second) // so that delayed replies count
+		for _, name := range []string{"A", "B"} {
+			s.workers = append(s.workers, &worker{quorumClient: f.newClient(name, longTimeout)})
 		}
-		randomTimeout := func(limit int) (context.Context, context.CancelFunc) {
-			return context.WithTimeout(ctx, time.Duration(random.IntN(limit))*time.Millisecond)
-		}
-		hung := map[*sim.Node]bool{}
-		down := map[*sim.Node]bool{}
-		var delayed []*sim.Late
-		deliver := func() {
-			delayed = slices.DeleteFunc(delayed, func(late *sim.Late) bool {
-				caught := late.Caught()
-				if caught {
-					late.Deliver()
-				}
-				return caught
-			})
-		}
-		heal := func(n *sim.Node) {
-			if hung[n] {
-				n.Resume()
-			}
-			if down[n] {
-				n.Restart(true)
-			}
-			hung[n] = false
-			down[n] = false
-		}
+
 		for range 100 {
-			client, i := workers[random.IntN(2)], random.IntN(len(f.nodes))
-			n, link := f.nodes[i], client.links[i]
-			switch random.IntN(15) {
-			case 0, 1, 2, 3:
-				callCtx, cancel := randomTimeout(2000)
-				newTTL := ttls[random.IntN(len(ttls))]
-				client.start(&wg, func(lock *redlock.Lock) *redlock.Lock {
-					defer cancel()
-					if lock == nil {
-						var err error
-						lock, err = client.Lock(callCtx, "order:1", newTTL)
-						count(err, &totals.acquired)
-					}
-					return lock
-				})
-			case 4, 5:
-				callCtx, cancel := randomTimeout(1500)
-				newTTL := ttls[random.IntN(len(ttls))]
-				client.start(&wg, func(lock *redlock.Lock) *redlock.Lock {
-					defer cancel()
-					if lock != nil {
-						count(lock.Extend(callCtx, newTTL), &totals.extended)
-					}
-					return lock
-				})
-			case 6:
-				callCtx, cancel := randomTimeout(300)
-				client.start(&wg, func(lock *redlock.Lock) *redlock.Lock {
-					defer cancel()
-					_ = lock.Unlock(callCtx)
-					return nil
-				})
-			case 7:
-				if !down[n] {
-					n.Hang()
-					hung[n] = true
-				}
-			case 8:
-				n.Crash()
-				down[n] = true
-				hung[n] = false
-			case 9, 10, 14:
-				heal(n)
-			case 11:
-				link.LoseReply(anyScript, 1+random.IntN(4))
-				link.LoseRequest(anyScript, random.IntN(2))
-			case 12:
-				delayed = append(delayed, link.DeliverLate(anyScript))
-				link.Partition()
-				link.Heal()
-			case 13:
-				deliver()
-			}
-			f.requireValidLeases(workers)
-			maxMillis := []int{20, 500, 2000, 12000}[random.IntN(4)]
-			time.Sleep(time.Duration(random.IntN(maxMillis)) * time.Millisecond) // virtual time
-			f.requireValidLeases(workers)
+			s.step()
+			f.requireValidLeases(s.workers)
+			time.Sleep(s.upToMillis(pick(random, 20, 500, 2000, 12000))) // virtual time
+			f.requireValidLeases(s.workers)
 		}
+
 		for _, n := range f.nodes {
-			heal(n)
+			s.heal(n)
 		}
-		deliver()
-		wg.Wait()
-		for _, client := range workers {
-			_ = client.lock.Unlock(ctx)
+		s.deliverDelayed()
+		s.calls.Wait()
+		for _, w := range s.workers {
+			_ = w.lock.Unlock(ctx)
 		}
 		time.Sleep(3 * ttl) // let keys from delayed requests expire
 		f.requireNoKeys()
 	})
 }
+
+// step starts a random call, or injects or heals a random fault. An action with more case values
+// is more likely.
+func (s *schedule) step() {
+	w := pick(s.random, s.workers...)
+	i := s.random.IntN(len(s.nodes))
+	node, link := s.nodes[i], w.links[i]
+	anyScript := resp.Named("acquire", "extend", "release")
+
+	switch s.random.IntN(15) {
+	case 0, 1, 2, 3:
+		s.startLock(w)
+	case 4, 5:
+		s.startExtend(w)
+	case 6:
+		s.startUnlock(w)
+	case 7:
+		if !s.down[node] {
+			node.Hang()
+			s.hung[node] = true
+		}
+	case 8:
+		node.Crash()
+		s.down[node] = true
+		s.hung[node] = false
+	case 9, 10, 14:
+		s.heal(node)
+	case 11:
+		link.LoseReply(anyScript, 1+s.random.IntN(4))
+		link.LoseRequest(anyScript, s.random.IntN(2))
+	case 12:
+		s.delayed = append(s.delayed, link.DeliverLate(anyScript))
+		link.Partition()
+		link.Heal()
+	case 13:
+		s.deliverDelayed()
+	}
+}
+
+func (s *schedule) startLock(w *worker) {
+	timeout, ttl := s.upToMillis(2000), s.randomTTL()
+	w.start(&s.calls, timeout, func(ctx context.Context, held *redlock.Lock) *redlock.Lock {
+		if held != nil {
+			return held
+		}
+		lock, err := w.Lock(ctx, "order:1", ttl)
+		if err == nil {
+			s.total.acquired.Add(1)
+		}
+		return lock
+	})
+}
+
+func (s *schedule) startExtend(w *worker) {
+	timeout, ttl := s.upToMillis(1500), s.randomTTL()
+	w.start(&s.calls, timeout, func(ctx context.Context, held *redlock.Lock) *redlock.Lock {
+		if held == nil {
+			return nil
+		}
+		if err := held.Extend(ctx, ttl); err == nil {
+			s.total.extended.Add(1)
+		}
+		return held
+	})
+}
+
+func (s *schedule) startUnlock(w *worker) {
+	timeout := s.upToMillis(300)
+	w.start(&s.calls, timeout, func(ctx context.Context, held *redlock.Lock) *redlock.Lock {
+		_ = held.Unlock(ctx)
+		return nil
+	})
+}
+
+func (s *schedule) heal(n *sim.Node) {
+	if s.hung[n] {
+		n.Resume()
+	}
+	if s.down[n] {
+		n.Restart(withData)
+	}
+	s.hung[n] = false
+	s.down[n] = false
+}
+
+// deliverDelayed delivers the delayed requests that have been sent so far.
+func (s *schedule) deliverDelayed() {
+	var unsent []*sim.Late
+	for _, late := range s.delayed {
+		if late.Caught() {
+			late.Deliver()
+		} else {
+			unsent = append(unsent, late)
+		}
+	}
+	s.delayed = unsent
+}
+
+func (s *schedule) upToMillis(limit int) time.Duration {
+	return time.Duration(s.random.IntN(limit)) * time.Millisecond
+}
+
+func (s *schedule) randomTTL() time.Duration {
+	return pick(s.random, 3*time.Second, 5*time.Second, ttl, 2*ttl)
+}
+
+func pick[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
 
 // requireValidLeases checks that at most one worker believes that it holds the lock, and that its
 // key will outlive its deadline on a majority of the nodes.

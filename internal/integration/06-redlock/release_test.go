@@ -30,9 +30,13 @@ func TestUnlockRetriesOnlyUnconfirmedNodes(t *testing.T) {
 	})
 }
 
+// Three of five nodes have lost the key, and another client has acquired it on some of them.
 func TestUnlockReportsMostCommonCauseOfLoss(t *testing.T) {
-	for stolen, want := range []error{
-		redlock.ErrExpired, redlock.ErrExpired, redlock.ErrStolen, redlock.ErrStolen,
+	for stolen, want := range map[int]error{
+		0: redlock.ErrExpired,
+		1: redlock.ErrExpired,
+		2: redlock.ErrStolen,
+		3: redlock.ErrStolen,
 	} {
 		withNodes(t, 5, func(f *fixture) {
 			lock := f.mustAcquire(f.newClient("A"))

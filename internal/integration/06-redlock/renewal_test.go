@@ -25,6 +25,8 @@ func TestRenewalToleratesSlowRequests(t *testing.T) {
 	})
 }
 
+// Two Extend calls in a row reach their quorum before the slow nodes N4 and N5 reply. Those nodes
+// keep an older, shorter TTL, and must be renewed before it runs out.
 func TestNodesThatMissAnExtendAreRenewedInTime(t *testing.T) {
 	for _, ttls := range [][]time.Duration{
 		{5 * time.Minute, 10 * time.Minute},
@@ -60,13 +62,7 @@ func TestDownNodeCausesNoExtraRenewals(t *testing.T) {
 		require.NoError(f, lock.Extend(ctx, time.Hour))
 		f.At(time.Hour)
 	})
-	extends := 0
-	for _, e := range history.Events {
-		if e.Kind == sim.Command && e.Text == "extend" && e.Node == "N1" {
-			extends++
-		}
-	}
-	require.LessOrEqual(t, extends, 6)
+	require.LessOrEqual(t, len(commandTimes(history, "N1", "extend")), 6)
 }
 
 func TestRenewalUsesShorterTTLAfterFailedExtend(t *testing.T) {
@@ -95,6 +91,8 @@ func TestRenewalUsesShorterTTLAfterFailedExtend(t *testing.T) {
 	}
 }
 
+// An Extend to 6s is still in flight to two nodes and may arrive at any time, so the lease must be
+// renewed often enough for that TTL, even after a longer one has succeeded.
 func TestRenewalIntervalFollowsInFlightShorterTTL(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
@@ -110,8 +108,10 @@ func TestRenewalIntervalFollowsInFlightShorterTTL(t *testing.T) {
 	})
 }
 
+// N3 confirms the renewal at 10s only after N1 and N2 have formed a quorum. When N1 loses the key,
+// that confirmation keeps the deadline where it is.
 func TestRenewalReplyAfterQuorumCounts(t *testing.T) {
-	for name, late := range map[string]func(f *fixture, link *sim.Client){
+	for name, delayN3 := range map[string]func(f *fixture, link *sim.Client){
 		"late": func(f *fixture, _ *sim.Client) {
 			f.nodes[2].Hang()
 			f.At(10*time.Second + 20*time.Millisecond) // N1 and N2 have decided
@@ -124,7 +124,7 @@ func TestRenewalReplyAfterQuorumCounts(t *testing.T) {
 				client := f.newClient("A")
 				lock := f.mustAcquire(client)
 				f.At(9 * time.Second)
-				late(f, client.links[2])
+				delayN3(f, client.links[2])
 				f.At(15 * time.Second)
 				f.nodes[0].Delete(redisKey)
 				f.At(19 * time.Second)

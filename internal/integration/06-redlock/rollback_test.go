@@ -2,7 +2,6 @@ package redlock_test
 
 import (
 	"context"
-	"strings"
 	"testing"
 	"time"
 
@@ -97,16 +96,16 @@ func TestRollbackFinishesBeforeNextAttempt(t *testing.T) {
 		f.nodes[1].Refuse(loadingError)
 		f.nodes[2].Refuse(loadingError)
 		late := client.links[0].DeliverLate(resp.Releases)
-		first := startCall(func() error {
+		poll := startCall(func() error {
 			_, err := client.TryLock(ctx, "order:1", ttl)
 			return err
 		})
-		done, _ := first()
+		done, _ := poll()
 		require.True(f, late.Caught())
 		require.False(f, done, "TryLock has returned while its key was still there")
 		f.At(10 * time.Millisecond)
 		late.Deliver()
-		done, err := first()
+		done, err := poll()
 		require.True(f, done)
 		require.ErrorContains(f, err, "LOADING")
 		f.nodes[1].Accept()
@@ -127,7 +126,7 @@ func TestRolledBackGrantDoesNotCount(t *testing.T) {
 		client := f.newClient("A", redlock.WithRenewEvery(4*time.Second))
 		hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 			err := next(ctx, cmd)
-			if script, _ := cmd.Args()[1].(string); strings.HasPrefix(script, "-- acquire") {
+			if isScript(cmd, "acquire") {
 				time.Sleep(8500 * time.Millisecond) // virtual time
 			}
 			return err
@@ -142,7 +141,8 @@ func TestRolledBackGrantDoesNotCount(t *testing.T) {
 		if err == nil {
 			require.Error(f, a.Context().Err(), "mutual exclusion is violated")
 		}
-		_, _ = a.Unlock(ctx), b.Unlock(ctx)
+		_ = a.Unlock(ctx)
+		_ = b.Unlock(ctx)
 	})
 }
 
@@ -183,6 +183,7 @@ func TestWaitForRollbackIsBounded(t *testing.T) {
 	}
 }
 
+// N1 grants the lock and then rejects the rollback. TryLock reports the busy lock without delay.
 func TestFailedRollbackAddsNoLatency(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A", redlock.WithRequestTimeout(time.Second))

@@ -130,7 +130,8 @@ func TestContextIsCancelledBeforeKeysExpire(t *testing.T) {
 func TestDeadlineIsEnforcedDuringBlockedRenewal(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A", redlock.WithRequestTimeout(50*time.Millisecond))
-		var responsive atomic.Int32
+		const none = -1
+		var responsive atomic.Int32 // the index of the only node that confirms in time
 		for i, link := range client.links {
 			link.Redis().AddHook(sim.HookFunc(
 				func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
@@ -146,7 +147,7 @@ func TestDeadlineIsEnforcedDuringBlockedRenewal(t *testing.T) {
 			responsive.Store(i)
 			require.Error(f, lock.Extend(ctx, 12*time.Second))
 		}
-		responsive.Store(-1)
+		responsive.Store(none)
 
 		<-lock.Context().Done()
 		for _, node := range f.nodes {

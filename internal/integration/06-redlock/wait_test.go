@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	redlock "example.com/redislock/06-redlock"
-	"example.com/redislock/internal/sim"
 )
 
 // N1 is free, so the first key to expire completes a quorum.
@@ -29,6 +28,7 @@ func TestWaiterRetriesWhenQuorumCanBeFree(t *testing.T) {
 	}
 }
 
+// The keys expire at 10s, 20s and 30s. Retrying is pointless before two of them have.
 func TestWaiterIgnoresExpiryOfMinority(t *testing.T) {
 	for range 30 { // backoff has jitter
 		history := withNodes(t, 3, func(f *fixture) {
@@ -40,7 +40,8 @@ func TestWaiterIgnoresExpiryOfMinority(t *testing.T) {
 			require.NoError(f, err)
 			require.NoError(f, lock.Unlock(ctx))
 		})
-		require.GreaterOrEqual(t, acquireTimes(history, "N1")[1], 20*time.Second)
+		firstRetry := commandTimes(history, "N1", "acquire")[1]
+		require.GreaterOrEqual(t, firstRetry, 20*time.Second)
 	}
 }
 
@@ -48,15 +49,16 @@ func TestWaiterBacksOffWhenMajorityHasNoTTL(t *testing.T) {
 	for range 10 { // backoff has jitter
 		history := withNodes(t, 3, func(f *fixture) {
 			f.nodes[0].Set(redisKey, otherToken, 10*time.Second)
-			f.nodes[1].Set(redisKey, otherToken, 0)
-			f.nodes[2].Set(redisKey, otherToken, 0)
+			f.nodes[1].Set(redisKey, otherToken, noTTL)
+			f.nodes[2].Set(redisKey, otherToken, noTTL)
 			waitCtx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 			defer cancel()
 			waiter := f.newClient("A", redlock.WithBackoff(time.Minute, time.Minute))
 			_, err := waiter.Lock(waitCtx, "order:1", ttl)
 			require.ErrorIs(f, err, redlock.ErrNotAcquired)
 		})
-		require.GreaterOrEqual(t, acquireTimes(history, "N1")[1], 30*time.Second)
+		firstRetry := commandTimes(history, "N1", "acquire")[1]
+		require.GreaterOrEqual(t, firstRetry, 30*time.Second)
 	}
 }
 
@@ -111,14 +113,4 @@ func TestLockRetriesAfterReadTimeout(t *testing.T) {
 		require.True(f, done)
 		require.NoError(f, err)
 	})
-}
-
-// acquireTimes returns when a node executed the acquire script.
-func acquireTimes(history *sim.History, node string) (times []time.Duration) {
-	for _, e := range history.Events {
-		if e.Kind == sim.Command && e.Node == node && e.Text == "acquire" {
-			times = append(times, e.At)
-		}
-	}
-	return times
 }
