@@ -1,7 +1,6 @@
 package failover_test
 
 import (
-	"fmt"
 	"math/big"
 	"strings"
 	"testing"
@@ -34,7 +33,8 @@ func keysOf(t *testing.T, rdb *redis.Client, name string) (lockKey, counter stri
 	lock, err := locker.TryLock(ctx, name, ttl)
 	require.NoError(t, err)
 	require.NoError(t, lock.Unlock(ctx))
-	return args[3].(string), args[4].(string)
+	keys := args[3:] // after EVAL script numkeys
+	return keys[0].(string), keys[1].(string)
 }
 
 // slotOf computes a key's cluster slot by polynomial division, independently of the lock's CRC.
@@ -44,11 +44,15 @@ func slotOf(key string) int64 {
 			key = key[open+1:][:length]
 		}
 	}
-	rest := new(big.Int).SetBytes(append([]byte(key), 0, 0))
-	for n := rest.BitLen(); n > 16; n = rest.BitLen() {
-		rest.Xor(rest, new(big.Int).Lsh(big.NewInt(0x11021), uint(n-17)))
+	const slots = 16384
+	polynomial := big.NewInt(0x11021) // CRC16 XMODEM: x^16 + x^12 + x^5 + 1
+	remainder := new(big.Int).SetBytes([]byte(key))
+	remainder.Lsh(remainder, 16)
+	for remainder.BitLen() >= polynomial.BitLen() {
+		shift := uint(remainder.BitLen() - polynomial.BitLen())
+		remainder.Xor(remainder, new(big.Int).Lsh(polynomial, shift))
 	}
-	return rest.Int64() % 16384
+	return remainder.Int64() % slots
 }
 
 func TestCounterKeyIsUniqueAndSharesLockSlot(t *testing.T) {
@@ -62,7 +66,8 @@ func TestCounterKeyIsUniqueAndSharesLockSlot(t *testing.T) {
 		require.Equal(t, "lock:"+name, lock)
 		require.Equal(t, slotOf(lock), slotOf(counter), "%s and %s", lock, counter)
 		require.NotContains(t, seen, counter)
-		seen[lock], seen[counter] = true, true
+		seen[lock] = true
+		seen[counter] = true
 	}
 }
 
@@ -80,9 +85,9 @@ func TestSlotOfMatchesRealRedis(t *testing.T) {
 func TestCounterNeverExpires(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		f := newFixture(w)
-		client, a := f.newClient("A")
+		clientA, a := f.newClient("A")
 		var err error
-		client.Do(func() {
+		clientA.Do(func() {
 			var lock *failover.Lock
 			lock, err = a.TryLock(ctx, "order:1", ttl)
 			if err == nil {
@@ -90,19 +95,22 @@ func TestCounterNeverExpires(t *testing.T) {
 			}
 		})
 		require.NoError(w, err)
+
 		clientB, b := f.newClient("B")
-		f.nodes[0].Set(counterKey, "2", 0)
-		clientB.LoseRequest(resp.Named("settle"), 1000)
+		f.nodes[0].Set(counterKey, "2", noTTL) // forces a second round
+		const always = 1000
+		clientB.LoseRequest(resp.Named("settle"), always)
 		clientB.Do(func() { _, err = b.TryLock(ctx, "order:1", ttl) })
 		require.Error(w, err)
+
 		w.At(time.Minute)
-		client.Do(func() { _, err = a.TryLock(ctx, "order:1", ttl) })
+		clientA.Do(func() { _, err = a.TryLock(ctx, "order:1", ttl) })
 		require.NoError(w, err)
-		client.Crash()
+		clientA.Crash()
 		w.At(24 * time.Hour)
 		for i, n := range f.nodes {
-			require.Empty(w, n.Value("lock:order:1"))
-			require.Equal(w, "4", n.Value(counterKey), fmt.Sprintf("N%d", i+1))
+			require.Empty(w, n.Value(redisKey))
+			require.Equal(w, "4", n.Value(counterKey), "N%d", i+1)
 			require.Equal(w, sim.Forever, n.TTL(counterKey))
 		}
 	})

@@ -3,8 +3,11 @@ package failover_test
 import (
 	"context"
 	"fmt"
+	"strings"
+	"testing"
 	"time"
 
+	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
@@ -14,9 +17,18 @@ import (
 
 var ctx = context.Background()
 
-const ttl = 30 * time.Second
+const (
+	ttl        = 30 * time.Second
+	redisKey   = "lock:order:1"
+	counterKey = "fence:{lock:order:1}"
+)
 
-const counterKey = "fence:{lock:order:1}"
+// Arguments of sim.Node's Set and Restart.
+const (
+	noTTL       = 0
+	withData    = true
+	withoutData = false
+)
 
 // longTimeout lets an attempt survive a pause between its two rounds.
 var longTimeout = failover.WithRequestTimeout(10 * time.Second)
@@ -48,6 +60,16 @@ func (f *fixture) newClient(name string, opts ...failover.Option) (*sim.Client, 
 	require.NoError(f, err)
 	return client, locker
 }
+
+// startMiniredis returns a client of a new miniredis, for tests that need no faults.
+func startMiniredis(t *testing.T) *redis.Client {
+	rdb := redis.NewClient(&redis.Options{Addr: miniredis.RunT(t).Addr()})
+	t.Cleanup(func() { require.NoError(t, rdb.Close()) })
+	return rdb
+}
+
+// isSettle reports whether cmd runs the script of the second round.
+func isSettle(cmd redis.Cmder) bool { return strings.Contains(cmd.String(), "-- settle:") }
 
 // captureFirst returns a hook that stores the arguments of the first command.
 func captureFirst(args *[]any) sim.HookFunc {

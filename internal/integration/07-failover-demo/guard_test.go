@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
@@ -16,17 +15,10 @@ import (
 	"example.com/redislock/internal/sim/timeline"
 )
 
-func newGuard(t *testing.T) *failover.Guard {
-	server := miniredis.RunT(t)
-	rdb := redis.NewClient(&redis.Options{Addr: server.Addr()})
-	t.Cleanup(func() { require.NoError(t, rdb.Close()) })
-	return failover.NewGuard(rdb)
-}
-
 // A token is accepted repeatedly until the guard has seen a higher one.
 // Covers F3 in docs/faults.md.
 func TestGuardRejectsOlderHolders(t *testing.T) {
-	guard := newGuard(t)
+	guard := failover.NewGuard(startMiniredis(t))
 	require.NoError(t, guard.Write(ctx, "stock", "100", 34))
 	require.NoError(t, guard.Write(ctx, "stock", "99", 34), "the same holder")
 	require.ErrorIs(t, guard.Write(ctx, "stock", "old", 33), failover.ErrStale)
@@ -39,7 +31,7 @@ func TestGuardRejectsOlderHolders(t *testing.T) {
 
 // The newer holder's write will depend on the value that it has read.
 func TestGuardReadFencesOlderHolders(t *testing.T) {
-	guard := newGuard(t)
+	guard := failover.NewGuard(startMiniredis(t))
 	require.NoError(t, guard.Write(ctx, "stock", "100", 1))
 	value, err := guard.Read(ctx, "stock", 2)
 	require.NoError(t, err)
@@ -50,7 +42,8 @@ func TestGuardReadFencesOlderHolders(t *testing.T) {
 }
 
 func TestGuardKeepsNewerOfConcurrentWrites(t *testing.T) {
-	guard, races := newGuard(t), 1000
+	guard := failover.NewGuard(startMiniredis(t))
+	races := 1000
 	if sim.RaceDetector {
 		races = 250 // the race detector is slow
 	}
@@ -87,25 +80,6 @@ func TestGuardDoesNotOrderWritesWithSameToken(t *testing.T) {
 		value, err := guard.Read(ctx, "stock", 34)
 		require.NoError(w, err)
 		require.Equal(w, "99", value)
-	})
-}
-
-// The write's reply is lost, a newer holder reads the value, and the retry is rejected.
-func TestGuardDoesNotReportStoredWriteAsStale(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		a, b := w.Client("A", node), w.Client("B", node)
-		a.LoseReply(resp.Named("guard"), 1)
-		a.PauseAfter(resp.Named("guard"))
-		var err error
-		a.Do(func() { err = failover.NewGuard(a.Redis()).Write(ctx, "stock", "99", 34) })
-		value, errB := failover.NewGuard(b.Redis()).Read(ctx, "stock", 35)
-		require.NoError(w, errB)
-		require.Equal(w, "99", value)
-		a.Resume()
-		w.At(time.Second)
-		require.ErrorContains(w, err, "outcome unknown")
-		require.NotErrorIs(w, err, failover.ErrStale)
 	})
 }
 

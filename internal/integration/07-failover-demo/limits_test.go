@@ -32,20 +32,20 @@ func TestLostCountersMustBeRestored(t *testing.T) {
 			require.True(w, clientB.Write(stock, 99, last))
 		}
 		for _, n := range f.nodes[:3] {
-			n.Restart(false)
+			n.Restart(withoutData)
 		}
 		w.At(w.Now() + time.Minute)
 		token := nextToken()
 		require.LessOrEqual(w, token, int64(4))
 		for _, n := range f.nodes {
-			n.Restart(false)
+			n.Restart(withoutData)
 		}
 		w.At(w.Now() + time.Minute)
 		token = nextToken()
 		require.Equal(w, int64(1), token, "tokens restart at 1")
 		require.False(w, clientB.Write(stock, 98, token), "the storage rejects the low token")
 		for _, n := range f.nodes[:3] {
-			n.Set(counterKey, "3", 0) // the largest token that the resource has seen
+			n.Set(counterKey, "3", noTTL) // the largest token that the resource has seen
 		}
 		w.At(w.Now() + time.Minute)
 		require.True(w, clientB.Write(stock, 98, nextToken()), "the counters are restored")
@@ -65,9 +65,9 @@ func TestEmptyRestartDuplicatesToken(t *testing.T) {
 		lockA, err := a.TryLock(ctx, "order:1", ttl) // on N1, N2 and N3
 		require.NoError(w, err)
 		w.At(time.Second)
-		f.nodes[2].Restart(false)
-		f.nodes[3].Restart(true)
-		f.nodes[4].Restart(true)
+		f.nodes[2].Restart(withoutData)
+		f.nodes[3].Restart(withData)
+		f.nodes[4].Restart(withData)
 		w.At(2 * time.Second)
 		lockB, err := b.TryLock(ctx, "order:1", ttl) // on N3, N4 and N5
 		require.NoError(w, err)
@@ -92,7 +92,7 @@ func TestLostCountersReissueOldToken(t *testing.T) {
 		require.True(w, clientA.Write(stock, 99, old.Fence()))
 		require.NoError(w, old.Unlock(ctx))
 		for _, n := range f.nodes {
-			n.Restart(false)
+			n.Restart(withoutData)
 		}
 		w.At(time.Minute)
 		lock, err := b.TryLock(ctx, "order:1", ttl)
@@ -112,7 +112,7 @@ func TestOvertakenHolderHasStaleToken(t *testing.T) {
 		clientA, a := f.newClient("A", failover.WithRequestTimeout(5*time.Second))
 		clientB, b := f.newClient("B")
 		stock := w.Resource("stock", 100)
-		f.nodes[2].Set(counterKey, "4", 0)
+		f.nodes[2].Set(counterKey, "4", noTTL)
 		f.nodes[3].Crash()
 		f.nodes[4].Crash()
 		clientA.PauseBefore(resp.Named("settle"))
@@ -126,8 +126,8 @@ func TestOvertakenHolderHasStaleToken(t *testing.T) {
 		w.At(2 * time.Second)
 		require.Nil(w, lockA)
 		f.nodes[2].JumpClock(time.Minute)
-		f.nodes[3].Restart(true)
-		f.nodes[4].Restart(true)
+		f.nodes[3].Restart(withData)
+		f.nodes[4].Restart(withData)
 		lockB, errB := b.TryLock(ctx, "order:1", ttl) // on N3, N4 and N5
 		require.NoError(w, errB)
 		require.True(w, clientB.Write(stock, 99, lockB.Fence()))

@@ -8,9 +8,16 @@ import (
 
 // This file models the two-round fencing protocol without clocks or connections, so that many
 // schedules can be searched quickly. Requests can be delayed, lost or duplicated, keys can expire
-// at any step, and clients can stop at any step. Counters are never lost.
+// at any step, and clients can stop at any step. Counters are never lost. The tests that use the
+// model are in model_search_test.go.
 
-// modelNode is one Redis. An owner of 0 means that the key is free.
+const (
+	modelNodes   = 5
+	modelClients = 3
+	modelSteps   = 70 // bounds the length of a schedule
+)
+
+// modelNode is one Redis. Its owner is the ID of an attempt, or 0 if the key is free.
 type modelNode struct{ owner, counter int }
 
 // variant selects flaws in the protocol. The correct protocol sets only quorum, to 3.
@@ -36,14 +43,18 @@ func (n *modelNode) grant(id int) int {
 	return n.counter
 }
 
-// settle models the script of the second round.
-func (n *modelNode) settle(r variant, id, token int) bool {
-	if !r.noOwnerCheck && n.owner != id || !r.noCounterCheck && n.counter > token {
+// settle models the script of the second round. It reports whether the node confirms the token.
+func (n *modelNode) settle(v variant, id, token int) bool {
+	if n.owner != id && !v.noOwnerCheck {
 		return false
 	}
-	if r.noCounterCheck && !r.noOwnerCheck {
+	if n.counter > token && !v.noCounterCheck {
+		return false
+	}
+	switch {
+	case v.noCounterCheck && !v.noOwnerCheck:
 		n.counter = max(n.counter, token) // write-back by plain maximum
-	} else if !r.noWriteBack {
+	case !v.noWriteBack:
 		n.counter = token
 	}
 	return true
@@ -57,180 +68,226 @@ func (n *modelNode) release(id int) {
 
 // attempt is a client's state during one acquisition.
 type attempt struct {
-	id, client    int
-	started, done int // steps; done is 0 until a quorum confirms
-	counters      [5]int
-	granted       []int // nodes, in order of reply
-	token         int
-	confirmed     [5]bool
-	finished      bool // released or abandoned
+	id, client int
+	startedAt  int             // the step of the first request
+	acquiredAt int             // the step at which a quorum confirmed the token, or 0
+	counters   [modelNodes]int // each node's reply to the acquire, or 0 without a grant
+	granted    []int           // the nodes that have granted, in order of reply
+	token      int             // 0 until chosen
+	confirmed  [modelNodes]bool
+	finished   bool // released or abandoned
 }
+
+// String names the client and the attempt, as in "B2".
+func (a *attempt) String() string { return fmt.Sprintf("%c%d", 'A'+a.client, a.id) }
 
 // message is a request in flight.
 type message struct {
-	kind    string
+	script  string
 	attempt *attempt
 	node    int
 	copies  int // deliveries left
-
-	token int // for settle only
+	token   int // for settle only
 }
 
-// search is the state of one random schedule.
-type search struct {
+// model is the state of one random schedule.
+type model struct {
 	variant
-	random   *rand.Rand
-	nodes    [5]modelNode
-	clients  [3]*attempt
+	random *rand.Rand
+
+	nodes    [modelNodes]modelNode
+	clients  [modelClients]*attempt // each client's latest attempt
 	network  []message
-	complete []*attempt
-	ids      int
+	acquired []*attempt // the attempts that have succeeded
+	lastID   int
 	step     int
-	tracing  bool // record steps; slow, so used only to replay a violation
-	steps    []string
+	violated bool // a token was duplicated or out of order
+
+	tracing bool // slow, so set only to replay a violation
+	trace   []string
 }
 
-func (s *search) trace(format string, a *attempt, numbers ...int) {
-	if !s.tracing {
-		return
-	}
-	var args []any
-	if a != nil {
-		args = append(args, fmt.Sprintf("%c%d", 'A'+a.client, a.id)) // client and attempt
-	}
-	for _, n := range numbers {
-		args = append(args, n)
-	}
-	s.steps = append(s.steps, fmt.Sprintf(format, args...))
-}
-
-func (s *search) send(kind string, a *attempt, copies int) {
-	for node := range s.nodes {
-		s.network = append(s.network, message{kind, a, node, copies, a.token})
-	}
-}
-
-// schedule runs random steps and reports whether a token was duplicated or out of order.
-func (s *search) schedule() (violation bool) {
-	for s.step = 1; s.step < 70; s.step++ {
-		switch i := s.random.IntN(20); {
-		case i < 2:
-			n := s.random.IntN(5)
-			if s.nodes[n].owner != 0 {
-				s.nodes[n].owner = 0
-				s.trace("the key expires on N%d", nil, n+1)
-			}
-		case i < 5:
-			if s.act(s.random.IntN(3)) {
-				return true
-			}
-		case len(s.network) > 0:
-			if s.deliver(s.random.IntN(len(s.network))) {
-				return true
-			}
+// run takes random steps until there is a violation or the schedule has its full length.
+func (m *model) run() {
+	for m.step = 1; m.step < modelSteps; m.step++ {
+		switch roll := m.random.IntN(20); {
+		case roll < 2:
+			m.expire(m.random.IntN(modelNodes))
+		case roll < 5:
+			m.act(m.random.IntN(modelClients))
+		case len(m.network) > 0:
+			m.deliver(m.receive(m.random.IntN(len(m.network))))
+		}
+		if m.violated {
+			return
 		}
 	}
-	return false
+}
+
+func (m *model) expire(node int) {
+	if m.nodes[node].owner != 0 {
+		m.nodes[node].owner = 0
+		m.logf("the key expires on N%d", node+1)
+	}
 }
 
 // act performs a client's next step.
-func (s *search) act(client int) (violation bool) {
-	switch a := s.clients[client]; {
+func (m *model) act(client int) {
+	a := m.clients[client]
+	switch {
 	case a == nil || a.finished:
-		s.ids++
-		a = &attempt{id: s.ids, client: client, started: s.step}
-		s.clients[client] = a
-		s.send("acquire", a, 2)
-		s.trace("%s sends acquire", a)
-	case a.done == 0 && len(a.granted) >= s.quorum && s.choose(a) > a.token &&
-		(a.token == 0 || s.random.IntN(2) == 0):
-		// A late grant with a higher counter can restart the second round.
-		a.token = s.choose(a)
-		a.confirmed = [5]bool{}
-		s.trace("%s chooses the token %d", a, a.token)
-		same := slices.DeleteFunc(slices.Clone(a.granted),
-			func(node int) bool { return a.counters[node] != a.token })
-		if len(same) < s.quorum {
-			s.send("settle", a, 1)
-			return false
-		}
-		for _, node := range same { // a quorum already stores the token
-			violation = s.confirm(a, node) || violation
-		}
-	case a.done > 0 || s.random.IntN(4) == 0:
+		m.startAttempt(client)
+	case m.shouldChooseToken(a):
+		m.chooseToken(a)
+	case a.acquiredAt > 0 || m.oneIn(4): // a client that is still waiting may give up
 		a.finished = true
-		s.send("release", a, 1)
-		s.trace("%s releases or rolls back", a)
+		m.broadcast(message{script: "release", attempt: a, copies: 1})
+		m.logf("%s releases or rolls back", a)
 	}
-	return violation
 }
 
-// choose returns the token implied by the grants so far.
-func (s *search) choose(a *attempt) int {
-	if s.firstCounter {
+func (m *model) startAttempt(client int) {
+	m.lastID++
+	a := &attempt{id: m.lastID, client: client, startedAt: m.step}
+	m.clients[client] = a
+	m.broadcast(message{script: "acquire", attempt: a, copies: 2}) // as if it were retried
+	m.logf("%s sends acquire", a)
+}
+
+// shouldChooseToken reports whether the second round starts now. A late grant with a higher counter
+// can restart it.
+func (m *model) shouldChooseToken(a *attempt) bool {
+	if a.acquiredAt > 0 || len(a.granted) < m.quorum || m.tokenFor(a) <= a.token {
+		return false
+	}
+	return a.token == 0 || m.oneIn(2)
+}
+
+// tokenFor returns the token implied by the grants so far.
+func (m *model) tokenFor(a *attempt) int {
+	if m.firstCounter {
 		return a.counters[a.granted[0]]
 	}
 	return slices.Max(a.counters[:])
 }
 
-// deliver executes a request and processes its reply.
-func (s *search) deliver(i int) (violation bool) {
-	r := s.network[i]
-	r.copies--
-	if r.copies == 0 {
-		last := len(s.network) - 1
-		s.network[i] = s.network[last]
-		s.network = s.network[:last]
-	} else {
-		s.network[i] = r
+// chooseToken starts the second round, or skips it if a quorum already stores the token.
+func (m *model) chooseToken(a *attempt) {
+	a.token = m.tokenFor(a)
+	a.confirmed = [modelNodes]bool{}
+	m.logf("%s chooses the token %d", a, a.token)
+
+	var storing []int
+	for _, node := range a.granted {
+		if a.counters[node] == a.token {
+			storing = append(storing, node)
+		}
 	}
-	a, n := r.attempt, &s.nodes[r.node]
-	switch r.kind {
-	case "acquire":
-		counter := n.grant(a.id)
-		s.trace("%s: acquire at N%d → %d", a, r.node+1, counter)
-		if counter == 0 || a.counters[r.node] != 0 {
-			return false
-		}
-		a.counters[r.node] = counter
-		a.granted = append(a.granted, r.node)
-		if s.lateGrantsConfirm && a.token != 0 {
-			return s.confirm(a, r.node)
-		}
-	case "settle":
-		asked := a.counters[r.node] != 0
-		if asked && n.settle(s.variant, a.id, r.token) || !asked && s.anyNodeConfirms {
-			s.trace("%s: settle at N%d → 1", a, r.node+1)
-			return r.token == a.token && s.confirm(a, r.node)
-		}
-	case "release":
-		n.release(a.id)
-		s.trace("%s: release at N%d", a, r.node+1)
+	if len(storing) < m.quorum {
+		m.broadcast(message{script: "settle", attempt: a, copies: 1, token: a.token})
+		return
 	}
-	return false
+	for _, node := range storing {
+		m.confirm(a, node)
+	}
 }
 
-// confirm records that a node stores the token. At a quorum, it checks the token against earlier
-// ones.
-func (s *search) confirm(a *attempt, node int) (violation bool) {
+func (m *model) broadcast(msg message) {
+	for node := range m.nodes {
+		msg.node = node
+		m.network = append(m.network, msg)
+	}
+}
+
+// receive takes one copy of the ith message out of the network.
+func (m *model) receive(i int) message {
+	m.network[i].copies--
+	msg := m.network[i]
+	if msg.copies == 0 {
+		last := len(m.network) - 1
+		m.network[i] = m.network[last]
+		m.network = m.network[:last]
+	}
+	return msg
+}
+
+// deliver executes a request and processes its reply.
+func (m *model) deliver(msg message) {
+	switch msg.script {
+	case "acquire":
+		m.deliverAcquire(msg.attempt, msg.node)
+	case "settle":
+		m.deliverSettle(msg.attempt, msg.node, msg.token)
+	case "release":
+		m.nodes[msg.node].release(msg.attempt.id)
+		m.logf("%s: release at N%d", msg.attempt, msg.node+1)
+	}
+}
+
+func (m *model) deliverAcquire(a *attempt, node int) {
+	counter := m.nodes[node].grant(a.id)
+	m.logf("%s: acquire at N%d → %d", a, node+1, counter)
+	if counter == 0 || a.counters[node] != 0 {
+		return // busy, or a duplicate
+	}
+	a.counters[node] = counter
+	a.granted = append(a.granted, node)
+	if m.lateGrantsConfirm && a.token != 0 {
+		m.confirm(a, node)
+	}
+}
+
+func (m *model) deliverSettle(a *attempt, node, token int) {
+	confirms := m.anyNodeConfirms
+	if hasGranted := a.counters[node] != 0; hasGranted {
+		confirms = m.nodes[node].settle(m.variant, a.id, token)
+	}
+	if !confirms {
+		return
+	}
+	m.logf("%s: settle at N%d → 1", a, node+1)
+	if token == a.token { // otherwise the second round has restarted since
+		m.confirm(a, node)
+	}
+}
+
+// confirm records that a node stores the token. At a quorum, the attempt has acquired the lock.
+func (m *model) confirm(a *attempt, node int) {
 	a.confirmed[node] = true
 	confirmations := 0
-	for _, yes := range a.confirmed {
-		if yes {
+	for _, confirmed := range a.confirmed {
+		if confirmed {
 			confirmations++
 		}
 	}
-	if a.finished || a.done > 0 || confirmations < s.quorum {
-		return false
+	if a.finished || a.acquiredAt > 0 || confirmations < m.quorum {
+		return
 	}
-	a.done = s.step
-	s.trace("%s acquires with token %d", a, a.token)
-	for _, before := range s.complete {
-		if before.token == a.token || before.done < a.started && before.token > a.token {
-			s.trace("violation: %s already had token %d", before, before.token)
-			return true
+	a.acquiredAt = m.step
+	m.logf("%s acquires with token %d", a, a.token)
+	m.checkToken(a)
+	m.acquired = append(m.acquired, a)
+}
+
+// checkToken checks that a's token is unique, and higher than that of every acquisition that
+// completed before a started.
+func (m *model) checkToken(a *attempt) {
+	for _, earlier := range m.acquired {
+		duplicate := earlier.token == a.token
+		outOfOrder := earlier.acquiredAt < a.startedAt && earlier.token > a.token
+		if duplicate || outOfOrder {
+			m.logf("violation: %s already had token %d", earlier, earlier.token)
+			m.violated = true
+			return
 		}
 	}
-	s.complete = append(s.complete, a)
-	return false
+}
+
+// oneIn returns true with a probability of 1/n.
+func (m *model) oneIn(n int) bool { return m.random.IntN(n) == 0 }
+
+func (m *model) logf(format string, args ...any) {
+	if m.tracing {
+		m.trace = append(m.trace, fmt.Sprintf(format, args...))
+	}
 }

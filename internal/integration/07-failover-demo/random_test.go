@@ -27,18 +27,20 @@ func TestRandomFaultsKeepTokensOrdered(t *testing.T) {
 	}
 	seeds = max(seeds, sim.Long(300))
 	type tally struct{ acquired, failed int }
-	n := sim.Once(t, func() (n tally) {
+	total := sim.Once(t, func() (total tally) {
 		for seed := range seeds {
 			acquired, failed := runRandomSchedule(t, uint64(seed))
-			n = tally{n.acquired + acquired, n.failed + failed}
+			total.acquired += acquired
+			total.failed += failed
 		}
-		return n
+		return total
 	})
-	t.Logf("%d acquisitions in %d schedules, %d failed", n.acquired, seeds, n.failed)
-	require.Greater(t, n.acquired, 5*seeds, "too few acquisitions")
-	require.Positive(t, n.failed, "no contention occurred")
+	t.Logf("%d acquisitions in %d schedules, %d failed", total.acquired, seeds, total.failed)
+	require.Greater(t, total.acquired, 5*seeds, "too few acquisitions")
+	require.Positive(t, total.failed, "no contention occurred")
 }
 
+// acquisition is a successful TryLock.
 type acquisition struct {
 	started, done time.Duration
 	fence         int64
@@ -66,7 +68,9 @@ func runRandomSchedule(t *testing.T, seed uint64) (acquired, failed int) {
 			if err != nil {
 				failed++
 			} else {
-				acquisitions = append(acquisitions, acquisition{started, w.Now(), lock.Fence()})
+				acquisitions = append(acquisitions, acquisition{
+					started: started, done: w.Now(), fence: lock.Fence(),
+				})
 			}
 			mu.Unlock()
 			_ = lock.Unlock(ctx)
@@ -83,6 +87,7 @@ func runRandomSchedule(t *testing.T, seed uint64) (acquired, failed int) {
 			func(_ actor, n *sim.Node) { n.JumpClock(time.Duration(random.IntN(60)) * time.Second) },
 			func(_ actor, n *sim.Node) { n.Crash() },
 		}
+		// Each round injects one or two faults, lets one or two clients try, and heals the faults.
 		for range 25 {
 			minority := random.Perm(5)[:2]
 			for range 1 + random.IntN(2) {
@@ -99,12 +104,18 @@ func runRandomSchedule(t *testing.T, seed uint64) (acquired, failed int) {
 				a.client.Resume()
 			}
 			for _, n := range minority {
-				f.nodes[n].Restart(true)
+				f.nodes[n].Restart(withData)
 			}
 			time.Sleep(time.Second)
 		}
 		time.Sleep(time.Minute)
 	})
+	requireOrderedTokens(t, seed, acquisitions)
+	return len(acquisitions), failed
+}
+
+// requireOrderedTokens compares all pairs of acquisitions, which are in order of completion.
+func requireOrderedTokens(t *testing.T, seed uint64, acquisitions []acquisition) {
 	for i, a := range acquisitions {
 		for _, b := range acquisitions[i+1:] {
 			require.NotEqual(t, a.fence, b.fence, "seed %d: %+v and %+v", seed, a, b)
@@ -113,5 +124,4 @@ func runRandomSchedule(t *testing.T, seed uint64) (acquired, failed int) {
 			}
 		}
 	}
-	return len(acquisitions), failed
 }

@@ -2,9 +2,7 @@ package failover_test
 
 import (
 	"context"
-	"fmt"
 	"io"
-	"strings"
 	"testing"
 	"time"
 
@@ -27,25 +25,25 @@ func TestTokenIsWrittenBack(t *testing.T) {
 		timeline.Show(t, func(w *sim.World) {
 			f := newFixture(w)
 			for _, n := range f.nodes[:ahead] {
-				n.Set(counterKey, "4", 0)
+				n.Set(counterKey, "4", noTTL)
 			}
 			_, a := f.newClient("A")
 			_, b := f.newClient("B")
-			acquireWithout := func(locker *failover.Locker, down ...int) int64 {
-				for _, i := range down {
-					f.nodes[i].Crash()
+			acquireWithout := func(locker *failover.Locker, down []*sim.Node) int64 {
+				for _, n := range down {
+					n.Crash()
 				}
 				lock, err := locker.TryLock(ctx, "order:1", ttl)
 				require.NoError(w, err)
 				_ = lock.Unlock(ctx)
-				for _, i := range down {
-					f.nodes[i].Restart(true)
+				for _, n := range down {
+					n.Restart(withData)
 				}
 				w.At(w.Now() + time.Minute)
 				return lock.Fence()
 			}
-			require.Equal(w, int64(5), acquireWithout(a, 3, 4))
-			require.Equal(w, int64(6), acquireWithout(b, 0, 1))
+			require.Equal(w, int64(5), acquireWithout(a, f.nodes[3:]))
+			require.Equal(w, int64(6), acquireWithout(b, f.nodes[:2]))
 		})
 	}
 }
@@ -65,8 +63,8 @@ type overlap struct {
 func overlapAtN3(w *sim.World) *overlap {
 	s := &overlap{fixture: newFixture(w)}
 	n1, n3, n4, n5 := s.nodes[0], s.nodes[2], s.nodes[3], s.nodes[4]
-	n1.Set(counterKey, "4", 0)
-	n4.Set(counterKey, "4", 0)
+	n1.Set(counterKey, "4", noTTL)
+	n4.Set(counterKey, "4", noTTL)
 	n4.Crash()
 	n5.Crash()
 	client, locker := s.newClient("A", longTimeout)
@@ -82,8 +80,8 @@ func overlapAtN3(w *sim.World) *overlap {
 		}
 	})
 	n3.JumpClock(time.Minute)
-	n4.Restart(true)
-	n5.Restart(true)
+	n4.Restart(withData)
+	n5.Restart(withData)
 	_, b := s.newClient("B", longTimeout)
 	lock, err := b.TryLock(ctx, "order:1", ttl)
 	require.NoError(w, err)
@@ -126,7 +124,7 @@ func TestSettleFailsAfterAnotherAcquisition(t *testing.T) {
 		f := newFixture(w)
 		clientA, a := f.newClient("A")
 		_, b := f.newClient("B")
-		f.nodes[0].Set(counterKey, "4", 0)
+		f.nodes[0].Set(counterKey, "4", noTTL)
 		clientA.PauseBefore(resp.Named("settle"))
 		var err error
 		clientA.Do(func() { _, err = a.TryLock(ctx, "order:1", ttl) })
@@ -152,14 +150,14 @@ func TestSettleFailsAfterAnotherAcquisition(t *testing.T) {
 func TestSettleCountsOnlyGrantingNodes(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		f := newFixture(w)
-		f.nodes[0].Set(counterKey, "4", 0)
-		f.nodes[3].Set("lock:order:1", "other", time.Minute)
-		f.nodes[4].Set("lock:order:1", "other", time.Minute)
+		f.nodes[0].Set(counterKey, "4", noTTL)
+		f.nodes[3].Set(redisKey, "other", time.Minute)
+		f.nodes[4].Set(redisKey, "other", time.Minute)
 		_, a := f.newClient("A", longTimeout)
 		for i, rdb := range f.links[:3] {
 			hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 				time.Sleep(time.Millisecond) // virtual: N4 and N5 reply first
-				if strings.HasPrefix(fmt.Sprint(cmd.Args()[1]), "-- settle") && i == 2 {
+				if isSettle(cmd) && i == 2 {
 					cmd.SetErr(io.EOF)
 					return io.EOF
 				}
@@ -175,7 +173,7 @@ func TestSettleCountsOnlyGrantingNodes(t *testing.T) {
 func TestSettleReachesLateGrantAfterCancel(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		f := newFixture(w)
-		f.nodes[0].Set(counterKey, "4", 0)
+		f.nodes[0].Set(counterKey, "4", noTTL)
 		_, a := f.newClient("A", longTimeout)
 		f.links[4].AddHook(sim.Delay(time.Millisecond))
 		waitCtx, cancel := context.WithCancel(ctx)
@@ -188,10 +186,10 @@ func TestSettleReachesLateGrantAfterCancel(t *testing.T) {
 	})
 }
 
-// hangAtSettle makes a node hang between the two rounds.
+// hangAtSettle makes f.nodes[node] hang between the two rounds.
 func hangAtSettle(f *fixture, node int) {
 	hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-		if strings.HasPrefix(fmt.Sprint(cmd.Args()[1]), "-- settle") {
+		if isSettle(cmd) {
 			f.nodes[node].Hang()
 		}
 		return next(ctx, cmd)
@@ -204,7 +202,7 @@ func TestLateGrantReplacesHungNode(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		f := newFixture(w)
 		_, a := f.newClient("A")
-		f.nodes[0].Set(counterKey, "1", 0)
+		f.nodes[0].Set(counterKey, "1", noTTL)
 		hangAtSettle(f, 2)
 		lock, err := a.TryLock(ctx, "order:1", ttl)
 		require.NoError(w, err)
@@ -216,10 +214,10 @@ func TestLateGrantWithHigherCounterRaisesToken(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		f := newFixture(w)
 		_, a := f.newClient("A")
-		f.nodes[0].Set(counterKey, "1", 0)
+		f.nodes[0].Set(counterKey, "1", noTTL)
 		hangAtSettle(f, 2)
 		for i, n := range f.nodes[3:] {
-			n.Set(counterKey, "4", 0)
+			n.Set(counterKey, "4", noTTL)
 			f.links[3+i].AddHook(sim.Delay(time.Millisecond))
 		}
 		lock, err := a.TryLock(ctx, "order:1", ttl)
@@ -235,7 +233,7 @@ func TestLockRetriesWhenTwoRoundsExceedTTL(t *testing.T) {
 		f := newFixture(w)
 		_, a := f.newClient("A", failover.WithRequestTimeout(190*time.Millisecond),
 			failover.WithBackoff(time.Second, time.Second)) // the rollback ends before the retry
-		f.nodes[0].Set(counterKey, "4", 0)
+		f.nodes[0].Set(counterKey, "4", noTTL)
 		for _, link := range f.links {
 			require.NoError(w, link.Ping(ctx).Err()) // connect without the delay
 			link.AddHook(sim.Delay(155 * time.Millisecond))

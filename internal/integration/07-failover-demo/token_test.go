@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
@@ -19,12 +18,13 @@ func TestTokensIncreaseAcrossQuorums(t *testing.T) {
 		f := newFixture(w)
 		_, a := f.newClient("A")
 		_, b := f.newClient("B")
-		last, times := int64(0), 50
+		var last int64
+		times := 50
 		if sim.RaceDetector {
 			times = 15 // the race detector is slow
 		}
 		for i := range times {
-			down := []*sim.Node{f.nodes[i%5], f.nodes[(i*3+1)%5]}
+			down := []*sim.Node{f.nodes[i%5], f.nodes[(i*3+1)%5]} // a different minority each time
 			for _, n := range down {
 				n.Crash()
 			}
@@ -40,7 +40,7 @@ func TestTokensIncreaseAcrossQuorums(t *testing.T) {
 			last = lock.Fence()
 			_ = lock.Unlock(ctx)
 			for _, n := range down {
-				n.Restart(true)
+				n.Restart(withData)
 			}
 			time.Sleep(time.Minute) // let leftover keys expire
 		}
@@ -69,7 +69,7 @@ func TestTokenIsHighestCounter(t *testing.T) {
 	for ahead := range 3 {
 		timeline.Show(t, func(w *sim.World) {
 			f := newFixture(w)
-			f.nodes[ahead].Set(counterKey, "4", 0)
+			f.nodes[ahead].Set(counterKey, "4", noTTL)
 			f.nodes[3].Crash()
 			f.nodes[4].Crash()
 			_, a := f.newClient("A")
@@ -87,7 +87,7 @@ func TestNegativeCountersGiveUniqueTokens(t *testing.T) {
 		f := newFixture(w)
 		_, a := f.newClient("A")
 		for _, n := range f.nodes {
-			n.Set(counterKey, "-5", 0)
+			n.Set(counterKey, "-5", noTTL)
 		}
 		seen := map[int64]bool{}
 		for range 10 {
@@ -106,13 +106,12 @@ func TestLargeFencingTokensAreExact(t *testing.T) {
 	const restored int64 = 1798000000123456789
 	var clients []redis.UniversalClient
 	for i := range int64(3) {
-		rdb := redis.NewClient(&redis.Options{Addr: miniredis.RunT(t).Addr()})
-		t.Cleanup(func() { _ = rdb.Close() })
+		rdb := startMiniredis(t)
 		// The counters differ, so that the first acquisition needs the second round.
 		require.NoError(t, rdb.Set(ctx, counterKey, restored+i, 0).Err())
 		clients = append(clients, rdb)
 	}
-	locker, err := failover.New(clients, failover.WithRequestTimeout(10*time.Second))
+	locker, err := failover.New(clients, longTimeout)
 	require.NoError(t, err)
 	guard := failover.NewGuard(clients[0])
 
@@ -140,12 +139,11 @@ func TestMinorityIssuesNoToken(t *testing.T) {
 		}
 		_, err := a.TryLock(ctx, "order:1", ttl)
 		require.Error(w, err)
-		for i, n := range f.nodes {
-			if i < 2 {
-				n.Crash()
-			} else {
-				n.Restart(true)
-			}
+		for _, n := range f.nodes[:2] {
+			n.Crash()
+		}
+		for _, n := range f.nodes[2:] {
+			n.Restart(withData)
 		}
 		lock, err := b.TryLock(ctx, "order:1", ttl)
 		require.NoError(w, err)
