@@ -40,13 +40,15 @@ func TestWaitersLeaveTheHolderAConnection(t *testing.T) {
 			assert.NoError(t, err)
 		})
 	}
-	minRemaining := ttl - ttl/100 - 2*time.Millisecond - interval // just before a renewal
-	until, renewals := lock.Until(), 0
+	const driftMargin = ttl/100 + 2*time.Millisecond
+	const minRemaining = ttl - driftMargin - interval // just before a renewal
+	previous := lock.Until()
+	renewals := 0
 	require.Eventually(t, func() bool {
-		now := lock.Until()
-		assert.Greater(t, time.Until(now), minRemaining-gracePeriod-slack, "late renewal")
-		if now != until {
-			until = now
+		deadline := lock.Until()
+		assert.Greater(t, time.Until(deadline), minRemaining-gracePeriod-slack, "late renewal")
+		if deadline != previous {
+			previous = deadline
 			renewals++
 		}
 		return renewals == 5
@@ -60,7 +62,7 @@ func TestWaitersLeaveTheHolderAConnection(t *testing.T) {
 const manyLeases = 10_000
 
 // acquireMany acquires the given number of different locks.
-func acquireMany(t testing.TB, locker *watchdog.Locker, leases int, ttl time.Duration) []*watchdog.Lock {
+func acquireMany(t testing.TB, locker *watchdog.Locker, leases int) []*watchdog.Lock {
 	held := make([]*watchdog.Lock, leases)
 	inParallel(leases, func(i int) {
 		lock, err := locker.TryLock(ctx, fmt.Sprint("order:", i), ttl)
@@ -100,7 +102,7 @@ func TestManyLeasesOnARealServer(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
 	rdb := server.Client(t)
-	held := acquireMany(t, watchdog.New(rdb), manyLeases, ttl)
+	held := acquireMany(t, watchdog.New(rdb), manyLeases)
 	firstExpiry := time.Now().Add(ttl) // if nothing were renewed
 	require.Eventually(t, func() bool {
 		return !slices.ContainsFunc(held, func(lock *watchdog.Lock) bool {
@@ -117,14 +119,14 @@ func BenchmarkLease(b *testing.B) {
 	server := redistest.Start(b)
 	rdb := server.Client(b)
 	locker := watchdog.New(rdb)
-	releaseAll(b, acquireMany(b, locker, 100, ttl)) // warm up connections and buffers
+	releaseAll(b, acquireMany(b, locker, 100)) // warm up connections and buffers
 	memory := func() (m runtime.MemStats) {
 		runtime.GC()
 		runtime.ReadMemStats(&m)
 		return m
 	}
 	before := memory()
-	held := acquireMany(b, locker, b.N, ttl)
+	held := acquireMany(b, locker, b.N)
 	after := memory()
 	b.StopTimer()
 	used := int64(after.HeapAlloc+after.StackInuse) - int64(before.HeapAlloc+before.StackInuse)

@@ -1,5 +1,5 @@
 // Package realredis_test covers behaviour that needs a real Redis: ACLs, eviction, split brain,
-// hung and crashed servers, and load.
+// a Ring client, hung and crashed servers, and load.
 package realredis_test
 
 import (

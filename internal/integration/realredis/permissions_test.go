@@ -50,7 +50,9 @@ func testPermissions(t *testing.T, ch locks.Chapter, rules []string) {
 		require.NoError(t, lease.Extend(ctx, time.Minute))
 	}
 	for _, admin := range admins {
-		retrying := func() bool { return callCount(admin, "eval") > 5 || callCount(admin, "set") > 5 }
+		retrying := func() bool {
+			return callCount(admin, "eval") > 5 || callCount(admin, "set") > 5
+		}
 		require.Eventually(t, retrying, waitTimeout, pollInterval)
 	}
 	require.NoError(t, first.Unlock(ctx))

@@ -59,7 +59,8 @@ func awaitEmpty(t *testing.T, servers ...*redistest.Server) {
 // Covers Q3 in docs/faults.md.
 func TestRedlockDoesNotWaitForAHungNode(t *testing.T) {
 	f := startFiveNodes(t)
-	slow, order := 0, 0
+	var slowRounds, order int
+	// round acquires, extends and releases a lock, and returns how long the acquire took.
 	round := func() time.Duration {
 		order++ // nodes outside the quorum may still have the previous key
 		start := time.Now()
@@ -69,7 +70,7 @@ func TestRedlockDoesNotWaitForAHungNode(t *testing.T) {
 		require.NoError(t, lock.Extend(ctx, ttl))
 		require.NoError(t, lock.Unlock(ctx))
 		if time.Since(start) > time.Second {
-			slow++
+			slowRounds++
 		}
 		return took
 	}
@@ -81,7 +82,7 @@ func TestRedlockDoesNotWaitForAHungNode(t *testing.T) {
 	for range 20 {
 		hung += round()
 	}
-	require.LessOrEqual(t, slow, 2, "a busy machine explains only a few slow rounds")
+	require.LessOrEqual(t, slowRounds, 2, "a busy machine explains only a few slow rounds")
 	t.Logf("TryLock took %.1f times as long with one of five hung", float64(hung)/float64(healthy))
 	f.servers[4].Resume()
 	awaitEmpty(t, f.servers...)

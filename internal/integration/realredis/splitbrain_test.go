@@ -62,7 +62,7 @@ func TestMinReplicasNarrowTheSplit(t *testing.T) {
 func acquireEventually(t *testing.T, locker *reentrant.Locker, key string) *reentrant.Lock {
 	t.Helper()
 	var lock *reentrant.Lock
-	require.Eventually(t, func() (ok bool) {
+	require.Eventually(t, func() bool {
 		var err error
 		lock, err = locker.TryLock(ctx, key, time.Minute)
 		return err == nil

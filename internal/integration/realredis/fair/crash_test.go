@@ -85,10 +85,14 @@ func awaitTurns(t *testing.T, admin *redis.Client, n int) {
 	}, waitTimeout, pollInterval, "the workers make no progress")
 }
 
+// startWorker runs runWorker in a new process (see TestMain).
 func startWorker(t *testing.T, server *redistest.Server, backoff time.Duration) *redistest.Process {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), "FAIR_WORKER="+server.Addr(), "FAIR_MAX_BACKOFF="+backoff.String())
+	cmd.Env = append(os.Environ(),
+		"FAIR_WORKER="+server.Addr(),
+		"FAIR_MAX_BACKOFF="+backoff.String(),
+	)
 	process, err := redistest.Run(t, cmd)
 	require.NoError(t, err)
 	return process
@@ -101,16 +105,18 @@ func runWorker(addr, backoff string) {
 	if err != nil {
 		panic(err)
 	}
+	backoffOption := fair.WithBackoff(10*time.Millisecond, longest)
 	rdb := redis.NewClient(&redis.Options{Addr: addr})
 	for call := range 1_000_000 {
 		name := fmt.Sprintf("call-%d-%d", os.Getpid(), call)
-		locker := fair.New(rdb, fair.WithHolder(name), fair.WithBackoff(10*time.Millisecond, longest))
+		locker := fair.New(rdb, fair.WithHolder(name), backoffOption)
 		lock, err := locker.Lock(ctx, lockName, workerTTL)
 		if err != nil {
 			continue
 		}
 		// A paused holder may meet its successor, but its context must be cancelled by then.
-		if criticalSection(rdb, lock, name) && lock.Context().Err() == nil {
+		overlap := criticalSection(rdb, lock, name)
+		if overlap && lock.Context().Err() == nil {
 			rdb.Incr(ctx, "overlaps")
 		}
 		_ = lock.Unlock(ctx)

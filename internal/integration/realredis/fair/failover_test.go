@@ -20,6 +20,8 @@ func TestWaitersSurviveSentinelFailover(t *testing.T) {
 		waiters = 2
 		// longTime outlasts a failover on a busy machine, so no lease expires and no waiter quits.
 		longTime = 10 * time.Minute
+		// outage outlasts a backoff and a request timeout, so each waiter has a failed attempt.
+		outage = 2 * time.Second
 	)
 	group := redistest.StartGroup(t)
 	replica := group.Replica.Client(t)
@@ -41,6 +43,8 @@ func TestWaitersSurviveSentinelFailover(t *testing.T) {
 	// Replication is ordered, so a replica that has the queue has the lock too.
 	awaitQueueLength(t, replica, waiters)
 
+	group.Primary.Crash()
+	time.Sleep(outage)
 	group.FailOver()
 
 	extended := func() bool { return held.Extend(ctx, longTime) == nil }

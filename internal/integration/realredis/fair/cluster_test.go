@@ -1,0 +1,37 @@
+package fair_test
+
+import (
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/04-watchdog/fair"
+	"example.com/redislock/internal/redistest"
+)
+
+func TestCluster(t *testing.T) {
+	cluster := redistest.StartCluster(t)
+	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{cluster.Primary.Addr()}})
+	defer rdb.Close()
+	locker := fair.New(rdb)
+
+	t.Run("the queue is in the lock's slot", func(t *testing.T) {
+		for _, name := range []string{"a", "a}b", "{x}", "a{}b", "}{"} {
+			lock, err := locker.Lock(ctx, name, ttl)
+			require.NoError(t, err, name)
+			require.NoError(t, lock.Unlock(ctx), name)
+		}
+	})
+	t.Run("handoff", func(t *testing.T) {
+		held := mustLock(t, locker)
+		waiter := startWaiter(t, locker)
+		awaitQueueLength(t, cluster.Primary.Client(t), 1)
+		require.Less(t, handOff(t, held, waiter), slack)
+	})
+	t.Run("release during a slot migration", func(t *testing.T) {
+		held := mustLock(t, locker)
+		cluster.BeginMigration(lockKey)
+		require.NoError(t, held.Unlock(ctx))
+	})
+}

@@ -1,0 +1,94 @@
+package fair_test
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/04-watchdog/fair"
+	"example.com/redislock/internal/redistest"
+)
+
+// rarePolling makes a waiter depend on its wake-up: it would not retry before the key expires.
+var rarePolling = fair.WithBackoff(time.Minute, time.Minute)
+
+// The subscription breaks just before the release. The waiter acquires on its next retry.
+func TestLostMessage(t *testing.T) {
+	server := redistest.Start(t)
+	admin := server.Client(t)
+	held := mustLock(t, fair.New(server.Client(t)))
+	waiter := startWaiter(t, fair.New(server.Client(t)))
+	awaitQueueLength(t, admin, 1)
+	awaitSubscription(t, admin)
+
+	require.EqualValues(t, 1, admin.ClientKillByFilter(ctx, "TYPE", "pubsub").Val())
+
+	require.Less(t, handOff(t, held, waiter), maxBackoff+slack)
+}
+
+func TestReleaseWakesAWaiterOfTheSameClient(t *testing.T) {
+	server := redistest.Start(t)
+	admin, rdb := server.Client(t), server.Client(t)
+	held := mustLock(t, fair.New(rdb))
+	waiter := startWaiter(t, fair.New(rdb, rarePolling))
+	awaitQueueLength(t, admin, 1)
+	awaitSubscription(t, admin)
+
+	require.Less(t, handOff(t, held, waiter), slack)
+}
+
+// A user without pub/sub permissions falls back to polling, and keeps its queue position.
+func TestWithoutChannels(t *testing.T) {
+	server := redistest.Start(t)
+	admin := server.Client(t)
+	require.NoError(t, admin.ACLSetUser(ctx, "app", "on", ">pw", "resetchannels",
+		"+@read", "+@write", "+eval", "~lock:*", "~queue:*", "~places:*", "+time").Err())
+	app := redis.NewClient(&redis.Options{Addr: server.Addr(), Username: "app", Password: "pw"})
+	defer app.Close()
+
+	held := mustLock(t, fair.New(app))
+	waiter := startWaiter(t, fair.New(app))
+	awaitQueueLength(t, admin, 1)
+	require.Less(t, handOff(t, held, waiter), maxBackoff+slack)
+
+	held = mustLock(t, fair.New(admin))
+	var next *fair.Lock
+	var waitErr error
+	var wg sync.WaitGroup
+	wg.Go(func() { next, waitErr = fair.New(app).Lock(t.Context(), lockName, ttl) })
+	awaitQueueLength(t, admin, 1)
+	require.NoError(t, held.Unlock(ctx))
+	_, err := fair.New(admin).TryLock(ctx, lockName, ttl)
+	require.ErrorIs(t, err, fair.ErrNotAcquired, "a newcomer must not overtake")
+	wg.Wait()
+	require.NoError(t, waitErr)
+	require.NoError(t, next.Unlock(ctx))
+}
+
+// All waiters of one client share a subscription, however many Lockers and keys there are.
+func TestOneSubscription(t *testing.T) {
+	const waiters = 20
+	server := redistest.Start(t)
+	admin, rdb := server.Client(t), server.Client(t)
+	waiting, cancel := context.WithCancel(t.Context())
+	var wg sync.WaitGroup
+	for i := range waiters {
+		name := fmt.Sprint("order:", i)
+		require.NoError(t, admin.Set(ctx, "lock:"+name, "other", time.Minute).Err())
+		wg.Go(func() { _, _ = fair.New(rdb).Lock(waiting, name, ttl) })
+	}
+	allQueued := func() bool { return countQueues(admin) == waiters }
+	require.Eventually(t, allQueued, waitTimeout, pollInterval)
+	awaitSubscription(t, admin)
+	require.Len(t, admin.PubSubChannels(ctx, "wake:*").Val(), 1)
+
+	cancel()
+	wg.Wait()
+	allLeft := func() bool { return countQueues(admin) == 0 }
+	require.Eventually(t, allLeft, 2*time.Second+slack, pollInterval)
+}
