@@ -2,7 +2,7 @@
 //
 // On real servers:
 //
-//	contract             the conformance suite
+//	contract             the conformance suite, and its load and stress cases at full size
 //	hooks-and-routing    go-redis hooks and cluster routing, on each supported go-redis version
 //	realredis            ACLs, eviction, split brain, hung servers, load, the fair lock's pub/sub
 //	recovery-time        how long deployments, failovers and restarts delay holders and waiters

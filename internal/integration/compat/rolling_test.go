@@ -38,7 +38,9 @@ func TestRollingDeployment(t *testing.T) {
 		t.Run(ch.Dir, func(t *testing.T) {
 			for _, a := range versions {
 				for _, b := range versions {
-					t.Run(a.name+", "+b.name, func(t *testing.T) { inSimulator(t, ch.Nodes, a, b) })
+					t.Run(a.name+", "+b.name, func(t *testing.T) {
+						inSimulator(t, ch.Nodes, a, b)
+					})
 				}
 			}
 			t.Run("real servers", func(t *testing.T) { onRealServers(t, ch.Nodes, versions) })
@@ -156,7 +158,7 @@ func (d deployment) requireHolder(t require.TestingT, lock locks.Lock) {
 // awaitReplies lets the nodes outside a quorum reply. Virtual time advances only once they have.
 func awaitReplies() { time.Sleep(time.Millisecond) }
 
-// Since e31c5a0, WithHolder stores "<random> <name> <time>", which operators and the audit parse.
+// WithHolder stores "<random> <name> <time>", which operators and the audit parse.
 func TestHolderNameFormat(t *testing.T) {
 	versions := []version{releasedFair}
 	for _, ch := range locks.Packages {
@@ -167,7 +169,8 @@ func TestHolderNameFormat(t *testing.T) {
 	for _, v := range versions {
 		t.Run(v.name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
-				node, ctx := w.Node("Redis"), context.Background()
+				ctx := context.Background()
+				node := w.Node("Redis")
 				lock, err := v.open(w, w.Client("A", node).Redis()).tryLock(ctx)
 				require.NoError(w, err)
 				format := "[0-9a-f]{32} pod-7__shop " + time.Now().UTC().Format(time.RFC3339)
@@ -184,7 +187,8 @@ func TestHolderNameFormat(t *testing.T) {
 // Old and new Guards read each other's values and reject each other's stale writes.
 func TestRollingGuard(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		rdb, ctx := w.Client("A", w.Node("Redis")).Redis(), context.Background()
+		ctx := context.Background()
+		rdb := w.Client("A", w.Node("Redis")).Redis()
 		oldGuard, newGuard := old07.NewGuard(rdb), failover.NewGuard(rdb)
 		require.NoError(w, oldGuard.Write(ctx, "order:1", "one", 1))
 		value, err := newGuard.Read(ctx, "order:1", 2)

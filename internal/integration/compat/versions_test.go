@@ -43,8 +43,12 @@ type typedLocker[K locks.Lock] interface {
 
 func adapt[K locks.Lock](l typedLocker[K]) locker {
 	return locker{
-		tryLock: func(ctx context.Context) (locks.Lock, error) { return l.TryLock(ctx, lockName, ttl) },
-		lock:    func(ctx context.Context) (locks.Lock, error) { return l.Lock(ctx, lockName, ttl) },
+		tryLock: func(ctx context.Context) (locks.Lock, error) {
+			return l.TryLock(ctx, lockName, ttl)
+		},
+		lock: func(ctx context.Context) (locks.Lock, error) {
+			return l.Lock(ctx, lockName, ttl)
+		},
 	}
 }
 
@@ -77,11 +81,26 @@ type version struct {
 
 // firstRelease has the locks of commit 9324c4e by chapter number.
 var firstRelease = map[string]version{
-	"03": {"9324c4e", single(old03.New), old03.ErrNotAcquired, old03.ErrStolen},
-	"04": {"9324c4e", single(old04.New), old04.ErrNotAcquired, old04.ErrStolen},
-	"05": {"9324c4e", single(old05.New), old05.ErrNotAcquired, old05.ErrStolen},
-	"06": {"9324c4e", quorum(old06.New), old06.ErrNotAcquired, old06.ErrStolen},
-	"07": {"9324c4e", quorum(old07.New), old07.ErrNotAcquired, old07.ErrStolen},
+	"03": {
+		name: "9324c4e", open: single(old03.New),
+		errNotAcquired: old03.ErrNotAcquired, errStolen: old03.ErrStolen,
+	},
+	"04": {
+		name: "9324c4e", open: single(old04.New),
+		errNotAcquired: old04.ErrNotAcquired, errStolen: old04.ErrStolen,
+	},
+	"05": {
+		name: "9324c4e", open: single(old05.New),
+		errNotAcquired: old05.ErrNotAcquired, errStolen: old05.ErrStolen,
+	},
+	"06": {
+		name: "9324c4e", open: quorum(old06.New),
+		errNotAcquired: old06.ErrNotAcquired, errStolen: old06.ErrStolen,
+	},
+	"07": {
+		name: "9324c4e", open: quorum(old07.New),
+		errNotAcquired: old07.ErrNotAcquired, errStolen: old07.ErrStolen,
+	},
 }
 
 // holderName has characters that a lock must escape.
@@ -94,11 +113,17 @@ var releasedFair = version{
 	errStolen:      oldfair.ErrStolen,
 }
 
+// current returns the version of a lock that is in this checkout.
 func current(ch locks.Chapter, name string, opts locks.Options) version {
 	open := func(_ require.TestingT, nodes ...redis.UniversalClient) locker {
 		return adapt(ch.New(opts, nodes...))
 	}
-	return version{name, open, ch.ErrNotAcquired, ch.ErrStolen}
+	return version{
+		name:           name,
+		open:           open,
+		errNotAcquired: ch.ErrNotAcquired,
+		errStolen:      ch.ErrStolen,
+	}
 }
 
 func tokenOf(lock locks.Lock) string { return lock.(interface{ Token() string }).Token() }

@@ -21,29 +21,18 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-// TestDeployment runs this test binary again, as the pod.
-func TestMain(m *testing.M) {
-	if os.Getenv("POD_LOCK") == "" {
-		os.Exit(m.Run())
-	}
-	if err := runPod(); err != nil {
-		fmt.Println(err)
-		os.Exit(1)
-	}
-}
-
 // A deployment stops a pod that holds locks. If the pod releases them on SIGTERM, the waiters
 // acquire at once. Otherwise they wait until the keys expire.
 func TestDeployment(t *testing.T) {
-	forEachLock(t, chapters(), nil, func(t *testing.T, f fixture) {
+	forEachLock(t, chapters(), inMemory, func(t *testing.T, f fixture) {
 		for _, tc := range []struct {
 			name    string
 			signal  os.Signal
 			unlocks bool
 		}{
-			{"SIGTERM and Unlock", syscall.SIGTERM, true},
-			{"SIGTERM", syscall.SIGTERM, false},
-			{"SIGKILL", os.Kill, false},
+			{name: "SIGTERM and Unlock", signal: syscall.SIGTERM, unlocks: true},
+			{name: "SIGTERM", signal: syscall.SIGTERM},
+			{name: "SIGKILL", signal: os.Kill},
 		} {
 			t.Run(tc.name, func(t *testing.T) {
 				t.Parallel()

@@ -30,13 +30,19 @@ const (
 )
 
 var (
-	long       = os.Getenv("REDISLOCK_LONG") != ""
+	long = os.Getenv("REDISLOCK_LONG") != ""
+
+	// Server arguments that decide whether the data survives a restart.
 	persistent = []string{"--appendonly", "yes", "--appendfsync", "no"}
+	inMemory   = []string{}
 )
 
+// chapters returns the locks to test.
 func chapters() []locks.Chapter {
 	if long {
-		return slices.Clone(locks.All[3:])
+		return []locks.Chapter{
+			locks.SafeRelease, locks.Watchdog, locks.Reentrant, locks.Redlock, locks.Fenced,
+		}
 	}
 	return []locks.Chapter{locks.Watchdog, locks.Redlock}
 }
@@ -99,6 +105,7 @@ func (f fixture) acquireAll(t *testing.T, names []string) []locks.Lock {
 	return held
 }
 
+// unlockOnce does not retry after an unknown outcome.
 func unlockOnce(lock locks.Lock) error { return lock.Unlock(context.Background()) }
 
 // startWaiters starts a waiter for each name, and returns once each has found its lock busy.

@@ -1,8 +1,3 @@
-// Package recovery_test measures how planned outages affect many holders and waiters on real
-// servers. With -v it prints the measured delays.
-//
-// By default it runs locks 04 and 06 with 20 holders. With REDISLOCK_LONG=1 it runs locks 03 to
-// 07, with 200 holders in the outages that must not lose a lock.
 package recovery_test
 
 import (
@@ -56,10 +51,10 @@ func TestRestart(t *testing.T) {
 // A Redis that restarts empty violates mutual exclusion: the waiters acquire at once, and the
 // holders find out only at their next renewal.
 func TestRestartWithoutData(t *testing.T) {
-	renewing := slices.DeleteFunc(chapters(), func(ch locks.Chapter) bool {
+	singleNodeLeases := slices.DeleteFunc(chapters(), func(ch locks.Chapter) bool {
 		return ch.ErrLockLost == nil || ch.Nodes > 1
 	})
-	forEachLock(t, renewing, nil, func(t *testing.T, f fixture) {
+	forEachLock(t, singleNodeLeases, inMemory, func(t *testing.T, f fixture) {
 		names := lockNames("order:", fewHolders)
 		notified := make([]time.Time, len(names))
 		var holders sync.WaitGroup
@@ -81,7 +76,8 @@ func TestRestartWithoutData(t *testing.T) {
 		holders.Wait()
 
 		for i := range names {
-			require.Less(t, restarted[i].Sub(acquired[i]), time.Second, "acquired before the restart")
+			early := restarted[i].Sub(acquired[i])
+			require.Less(t, early, time.Second, "acquired before the restart")
 		}
 		t.Log("from the restart to the next holder:", summarize(restarted, acquired))
 		t.Log("from the restart until the old holder is notified:", summarize(restarted, notified))
@@ -129,7 +125,8 @@ func (f fixture) requireNoLockLost(t *testing.T, outage func()) {
 	outage()
 	t.Log("the outage lasted", time.Since(start))
 	holders.Wait()
-	t.Log("from Unlock to the next holder:", summarize(released, wait()))
+	acquired := wait()
+	t.Log("from Unlock to the next holder:", summarize(released, acquired))
 	t.Logf("%d releases needed %d retries", 2*len(held), retries.Load())
 }
 

@@ -25,13 +25,13 @@ func plannedFailover(t *testing.T, topo *topology, all workloads) {
 	require.NotEmpty(t, redistest.Info(promoted, "cmdstat_eval"), "the new primary ran no script")
 }
 
-// restart kills all primaries at once, and restarts them with their data.
-func restart(t *testing.T, topo *topology, _ workloads) {
+// restartAll kills all primaries at once, and restarts them with their data.
+func restartAll(t *testing.T, topo *topology, _ workloads) {
 	restartServers(t, topo.primaries, func() { time.Sleep(outage) })
 }
 
-// rollingRestart restarts one node at a time, and requires progress while that node is down.
-func rollingRestart(t *testing.T, topo *topology, all workloads) {
+// restartOneByOne restarts one node at a time, and requires progress while that node is down.
+func restartOneByOne(t *testing.T, topo *topology, all workloads) {
 	for i := range topo.primaries {
 		restartServers(t, topo.primaries[i:i+1], func() { all.awaitProgress(2) })
 		all.awaitProgress(1)
@@ -64,8 +64,8 @@ func migrateSlots(t *testing.T, topo *topology, all workloads) {
 	}
 }
 
-// killConnections strikes repeatedly, with a little latency, so that it also hits commands that
-// were executed but not yet acknowledged.
+// killConnections breaks every connection ten times, with a little latency, so that it also hits
+// commands that were executed but not yet acknowledged.
 func killConnections(t *testing.T, _ *topology, all workloads) {
 	for _, link := range all.links() {
 		link.Delay(5 * time.Millisecond)
@@ -81,6 +81,7 @@ func killConnections(t *testing.T, _ *topology, all workloads) {
 	}
 }
 
+// halfOpenConnections makes the open connections drop all data silently. New ones work.
 func halfOpenConnections(t *testing.T, _ *topology, all workloads) {
 	for _, link := range all.links() {
 		link.HalfOpen()

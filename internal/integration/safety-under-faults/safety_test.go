@@ -4,10 +4,10 @@
 // each with its own key, clients and network links. None of the faults loses data, so every lock
 // must preserve mutual exclusion and make progress afterwards.
 //
-// By default a subset runs. To run every case, or to choose some:
+// By default a subset runs. To run every case, or to choose some, in this directory:
 //
-//	REDISLOCK_LONG=1 go test ./internal/integration/safety-under-faults
-//	REDISLOCK_LONG=1 go test -v -run TestFaults/cluster/restart ./internal/integration/safety-under-faults
+//	REDISLOCK_LONG=1 go test
+//	REDISLOCK_LONG=1 go test -v -run TestLocksStaySafe/cluster/restart
 package safety_test
 
 import (
@@ -21,44 +21,64 @@ import (
 	"example.com/redislock/internal/locks"
 )
 
-type testCase struct {
-	name    string
-	start   func(*testing.T) *topology
-	inject  func(*testing.T, *topology, workloads)
-	inShort bool // also runs without REDISLOCK_LONG
+// fault is something that happens to a topology while the workloads run.
+type fault struct {
+	name   string
+	inject func(*testing.T, *topology, workloads)
 }
 
-// The slowest topologies come first.
-var testCases = []testCase{
-	{"independent nodes/rolling restart", independentNodes, rollingRestart, true},
-	{"independent nodes/restart", independentNodes, restart, false},
-	{"independent nodes/killed connections", independentNodes, killConnections, false},
-	{"independent nodes/half-open connections", independentNodes, halfOpenConnections, false},
-	{"independent nodes/latency", independentNodes, addLatency, true},
+var (
+	failover       = fault{"planned failover", plannedFailover}
+	slotMigration  = fault{"slot migration", migrateSlots}
+	restart        = fault{"restart", restartAll}
+	rollingRestart = fault{"rolling restart", restartOneByOne}
+	killedConns    = fault{"killed connections", killConnections}
+	halfOpenConns  = fault{"half-open connections", halfOpenConnections}
+	latency        = fault{"latency", addLatency}
+)
 
-	{"cluster/planned failover", cluster, plannedFailover, false},
-	{"cluster/slot migration", cluster, migrateSlots, true},
-	{"cluster/restart", cluster, restart, false},
-	{"cluster/killed connections", cluster, killConnections, false},
-	{"cluster/half-open connections", cluster, halfOpenConnections, false},
-	{"cluster/latency", cluster, addLatency, false},
+// matrix lists the faults for each topology. The slowest topologies come first.
+var matrix = []struct {
+	name       string
+	start      func(*testing.T) *topology
+	faults     []fault
+	longFaults []fault // these run only with REDISLOCK_LONG
+}{
+	{
+		name:       "independent nodes",
+		start:      independentNodes,
+		faults:     []fault{rollingRestart, latency},
+		longFaults: []fault{restart, killedConns, halfOpenConns},
+	},
+	{
+		name:       "cluster",
+		start:      cluster,
+		faults:     []fault{slotMigration},
+		longFaults: []fault{failover, restart, killedConns, halfOpenConns, latency},
+	},
+	{
+		name:       "sentinel",
+		start:      sentinel,
+		faults:     []fault{failover},
+		longFaults: []fault{restart, killedConns, halfOpenConns, latency},
+	},
+	{
+		name:       "one address",
+		start:      oneAddress,
+		faults:     []fault{failover, killedConns},
+		longFaults: []fault{restart, halfOpenConns, latency},
+	},
+	{
+		name:       "standalone",
+		start:      standalone,
+		faults:     []fault{restart, halfOpenConns},
+		longFaults: []fault{killedConns, latency},
+	},
+}
 
-	{"sentinel/planned failover", sentinel, plannedFailover, true},
-	{"sentinel/restart", sentinel, restart, false},
-	{"sentinel/killed connections", sentinel, killConnections, false},
-	{"sentinel/half-open connections", sentinel, halfOpenConnections, false},
-	{"sentinel/latency", sentinel, addLatency, false},
-
-	{"one address/planned failover", oneAddress, plannedFailover, true},
-	{"one address/restart", oneAddress, restart, false},
-	{"one address/killed connections", oneAddress, killConnections, true},
-	{"one address/half-open connections", oneAddress, halfOpenConnections, false},
-	{"one address/latency", oneAddress, addLatency, false},
-
-	{"standalone/restart", standalone, restart, true},
-	{"standalone/killed connections", standalone, killConnections, false},
-	{"standalone/half-open connections", standalone, halfOpenConnections, true},
-	{"standalone/latency", standalone, addLatency, false},
+// testedLocks are the locks that claim to be safe under these faults.
+var testedLocks = []locks.Chapter{
+	locks.SafeRelease, locks.Watchdog, locks.Fair, locks.Reentrant, locks.Redlock, locks.Fenced,
 }
 
 // concurrentCases exceeds what t.Parallel allows on a small machine. The cases mostly sleep.
@@ -72,33 +92,37 @@ func TestMain(m *testing.M) {
 // Clients increment a counter under the lock while a fault is injected. No update is lost, fencing
 // tokens increase, a held lock stays held, and every client makes progress.
 // Covers C1, C2, C3, F3 in docs/faults.md.
-func TestFaults(t *testing.T) {
+func TestLocksStaySafe(t *testing.T) {
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, concurrentCases)
-	for _, tc := range testCases {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			t.Run(tc.name, tc.run)
-		})
+	for _, row := range matrix {
+		for i, fault := range slices.Concat(row.faults, row.longFaults) {
+			slots <- struct{}{}
+			wg.Go(func() {
+				defer func() { <-slots }()
+				t.Run(row.name+"/"+fault.name, func(t *testing.T) {
+					isLong := i >= len(row.faults)
+					if isLong && os.Getenv("REDISLOCK_LONG") == "" {
+						t.Skip("set REDISLOCK_LONG=1 to run every case")
+					}
+					testFault(t, row.start(t), fault)
+				})
+			})
+		}
 	}
 	wg.Wait()
 }
 
-func (tc testCase) run(t *testing.T) {
-	if !tc.inShort && os.Getenv("REDISLOCK_LONG") == "" {
-		t.Skip("set REDISLOCK_LONG=1 to run every case")
-	}
-	topo := tc.start(t)
+func testFault(t *testing.T, topo *topology, fault fault) {
 	var all workloads
-	for _, ch := range slices.Concat(locks.All[3:], []locks.Chapter{locks.Fair}) {
-		if len(topo.primaries) <= ch.Nodes {
+	for _, ch := range testedLocks {
+		if len(topo.primaries) <= ch.Nodes { // only a quorum lock can use independent nodes
 			all = append(all, startWorkload(t, ch, topo))
 		}
 	}
 
 	all.awaitProgress(2)
-	tc.inject(t, topo, all)
+	fault.inject(t, topo, all)
 	all.awaitProgress(5)
 
 	for _, w := range all {

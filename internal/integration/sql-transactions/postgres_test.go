@@ -23,12 +23,20 @@ import (
 type schema struct{ name, read, write string }
 
 var schemas = []schema{
-	{"stock in a row", "SELECT stock FROM items", "UPDATE items SET stock = $1 - 1"},
-	{"orders counted", "SELECT 1 - count(*) FROM orders", "INSERT INTO orders SELECT $1"},
 	{
-		"condition in the write",
-		"SELECT stock FROM items",
-		"UPDATE items SET stock = stock - 1 WHERE stock > 0 AND $1 > 0",
+		name:  "stock in a row",
+		read:  "SELECT stock FROM items",
+		write: "UPDATE items SET stock = $1 - 1",
+	},
+	{
+		name:  "orders counted",
+		read:  "SELECT 1 - count(*) FROM orders",
+		write: "INSERT INTO orders SELECT $1",
+	},
+	{
+		name:  "condition in the write",
+		read:  "SELECT stock FROM items",
+		write: "UPDATE items SET stock = stock - 1 WHERE stock > 0 AND $1 > 0",
 	},
 }
 
@@ -94,8 +102,11 @@ func TestOrderOfLockAndTransaction(t *testing.T) {
 			t.Run(fmt.Sprintf("%s, %s, %s", c.order, c.level, schemas[i].name), func(t *testing.T) {
 				_, err := db.Exec("TRUNCATE items, orders; INSERT INTO items VALUES (1)")
 				require.NoError(t, err)
-				a := &buyer{t: t, db: db, locker: watchdog.New(rdb), schema: schemas[i], level: c.level}
-				b := &buyer{t: t, db: db, locker: watchdog.New(rdb), schema: schemas[i], level: c.level}
+				newBuyer := func() *buyer {
+					locker := watchdog.New(rdb)
+					return &buyer{t: t, db: db, locker: locker, schema: schemas[i], level: c.level}
+				}
+				a, b := newBuyer(), newBuyer()
 				interleavings[c.order](a, b)
 				require.True(t, a.bought)
 				got := once
@@ -131,7 +142,8 @@ type step func(ctx context.Context, b *buyer) error
 func (b *buyer) do(steps ...step) {
 	b.t.Helper()
 	for _, step := range steps {
-		if err := step(b.t.Context(), b); !b.aborted {
+		err := step(b.t.Context(), b)
+		if !b.aborted {
 			require.NoError(b.t, err)
 		}
 	}
@@ -146,7 +158,8 @@ func unlock(ctx context.Context, b *buyer) error { return b.lock.Unlock(ctx) }
 
 // begin also runs a query, because PostgreSQL takes its snapshot at a transaction's first query.
 func begin(ctx context.Context, b *buyer) (err error) {
-	if b.tx, err = b.db.BeginTx(ctx, &sql.TxOptions{Isolation: b.level}); err != nil {
+	b.tx, err = b.db.BeginTx(ctx, &sql.TxOptions{Isolation: b.level})
+	if err != nil {
 		return err
 	}
 	_, err = b.tx.ExecContext(ctx, "SELECT count(*) FROM items")
