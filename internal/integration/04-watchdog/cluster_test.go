@@ -15,7 +15,7 @@ import (
 
 // A cluster promotes a replica that has the key. A dead primary cannot redirect the client, and by
 // default go-redis reloads the topology only once a minute, too late for a 30-second lease.
-func TestClusterFailover(t *testing.T) {
+func TestClusterFailoverNeedsFrequentSlotReloads(t *testing.T) {
 	for name, tt := range map[string]struct {
 		reloadInterval time.Duration
 		wantLost       bool

@@ -20,7 +20,7 @@ import (
 // Ten thousand leases in one process survive a minute of renewals. The simulator's history would be
 // too slow for that, so this test uses miniredis directly. miniredis scans all keys whenever time
 // advances, so the leases are acquired in batches.
-func TestManyLeases(t *testing.T) {
+func TestTenThousandLeasesStayRenewed(t *testing.T) {
 	if os.Getenv("REDISLOCK_LONG") == "" {
 		t.Skip("takes a minute; set REDISLOCK_LONG=1 to run it")
 	}

@@ -24,7 +24,7 @@ type counterexamples map[sim.Verdict]string
 // Two owners each acquire twice and release twice, and the key can expire at any step. The
 // chapter's scripts are safe in every interleaving, and each naive protocol has a counterexample.
 // Covers N2 in docs/faults.md.
-func TestEveryOrder(t *testing.T) {
+func TestInterleavingsOfReentrantProtocols(t *testing.T) {
 	if sim.RaceDetector {
 		t.Skip("runs only Lua scripts, so the race detector has nothing to check")
 	}
@@ -119,7 +119,7 @@ func TestEveryOrder(t *testing.T) {
 
 // The same search with the complete lock, including its watchdog and its deadline.
 // Covers N2 in docs/faults.md.
-func TestEveryOrderOfTheLock(t *testing.T) {
+func TestInterleavingsOfTheCompleteLock(t *testing.T) {
 	plan := search{protocol: tokenList(captureScripts(t))}.plan(allSchedules)
 	plan.Setup = func(w *sim.World) []sim.Process {
 		var processes []sim.Process

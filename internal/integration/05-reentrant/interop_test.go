@@ -13,7 +13,7 @@ import (
 
 // This lock and those of chapters 02 to 04 exclude each other on the same key. Each reports the
 // other as a holder and leaves its value alone.
-func TestMixedWithEarlierLocks(t *testing.T) {
+func TestReentrantAndEarlierLocksExcludeEachOther(t *testing.T) {
 	for _, number := range []string{"02", "03", "04"} {
 		ch, ok := locks.ByNumber(number)
 		require.True(t, ok)

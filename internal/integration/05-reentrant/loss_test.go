@@ -29,7 +29,7 @@ func TestLossCancelsAllHandles(t *testing.T) {
 }
 
 // An Unlock right after a loss does not replace the context's cause.
-func TestUnlockHidesNoLoss(t *testing.T) {
+func TestUnlockKeepsTheCauseOfALoss(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		for range 50 {
 			lock, err := f.locker.TryLock(f.ownerCtx, "order:2", ttl)
@@ -45,7 +45,7 @@ func TestUnlockHidesNoLoss(t *testing.T) {
 // The key is lost and the same owner acquires it again. The stale handles can neither release nor
 // extend the new acquisition, and their next renewal detects the loss.
 // Covers R5, F4 in docs/faults.md.
-func TestStaleHandleOfTheSameOwner(t *testing.T) {
+func TestStaleHandleSparesTheOwnersNewLock(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		old := f.mustAcquire(time.Hour)
 		f.At(9 * time.Second)
@@ -69,7 +69,7 @@ func TestStaleHandleOfTheSameOwner(t *testing.T) {
 
 // The owner reenters after its deadline but before the key expires. That does not revive the old
 // handle.
-func TestReentryAfterTheLease(t *testing.T) {
+func TestReentryDoesNotReviveALostHandle(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		f.At(9 * time.Second)
 		f.node.Refuse(loadingError)

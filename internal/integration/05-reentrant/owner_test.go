@@ -16,7 +16,7 @@ import (
 
 // Two owners exclude each other even if they share a Locker and a goroutine.
 // Covers N1 in docs/faults.md.
-func TestTwoOwnersInOneProcess(t *testing.T) {
+func TestOwnersInOneProcessExcludeEachOther(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		others := []context.Context{ctx, reentrant.WithOwner(ctx), reentrant.WithOwner(f.ownerCtx)}
 		for _, other := range others {
@@ -107,7 +107,7 @@ func TestOwnerPropagatesThroughContexts(t *testing.T) {
 }
 
 // Twenty goroutines of one owner acquire and release concurrently, and leave no key behind.
-func TestManyGoroutinesOfOneOwner(t *testing.T) {
+func TestConcurrentReentriesLeaveNoKey(t *testing.T) {
 	times := 10
 	if sim.RaceDetector {
 		times = 3 // the race detector is slow
@@ -132,7 +132,7 @@ func TestManyGoroutinesOfOneOwner(t *testing.T) {
 
 // One owner can reenter through another Locker. Each handle is renewed separately, and neither
 // shortens the other's TTL.
-func TestTwoLockersOfOneOwner(t *testing.T) {
+func TestOwnerReentersThroughAnotherLocker(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		other := reentrant.New(f.client.Redis())
 		lock, err := other.TryLock(f.ownerCtx, "order:1", 10*time.Second)
@@ -152,7 +152,7 @@ func TestTwoLockersOfOneOwner(t *testing.T) {
 }
 
 // Neither of two Lockers gives a persistent key a TTL while the other holds it. The last one does.
-func TestTwoLockersLeaveAPersistedKey(t *testing.T) {
+func TestTwoLockersDoNotShortenAPersistentKey(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		f.removeTTL()
 		long, err := reentrant.New(f.client.Redis()).TryLock(f.ownerCtx, "order:1", time.Hour)

@@ -62,7 +62,7 @@ func TestExtraUnlockWritesNothing(t *testing.T) {
 }
 
 // The release script changes nothing if the key does not list the token.
-func TestReleaseOfAnUnknownToken(t *testing.T) {
+func TestReleaseOfAnUnlistedTokenChangesNothing(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		second := f.mustAcquire(ttl)
 		late := f.client.DeliverLate(resp.Releases)
@@ -106,7 +106,7 @@ func TestReleasedHandleIsGarbageCollected(t *testing.T) {
 
 // A real Redis that is out of memory rejects new and nested acquisitions. Renewals and releases
 // still work, although an inner release rewrites the value.
-func TestReleaseWithoutMemory(t *testing.T) {
+func TestReleaseWorksWhenRedisIsOutOfMemory(t *testing.T) {
 	server := redistest.Start(t)
 	rdb := server.Client(t)
 	ownerCtx := reentrant.WithOwner(ctx)

@@ -26,7 +26,7 @@ func TestEachHandleRenewsUntilItsUnlock(t *testing.T) {
 }
 
 // An Extend that is in flight when its handle is released does not affect later renewals.
-func TestDelayedExtendOfReleasedHandle(t *testing.T) {
+func TestDelayedExtendOfReleasedHandleIsIgnored(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(ttl)
 		f.At(time.Second)
@@ -45,7 +45,7 @@ func TestDelayedExtendOfReleasedHandle(t *testing.T) {
 }
 
 // A delayed renewal does not shorten the TTL of an inner lock that was acquired in the meantime.
-func TestLateRenewalDoesNotShortenTheInner(t *testing.T) {
+func TestDelayedRenewalDoesNotShortenInnerTTL(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		late := f.client.DeliverLate(resp.Extends)
 		f.At(10*time.Second + 500*time.Millisecond)
@@ -63,7 +63,7 @@ func TestLateRenewalDoesNotShortenTheInner(t *testing.T) {
 // A renewal is delayed while a long inner lock is acquired and released. It then resets the key to
 // the outer TTL, so the outer deadline must not rely on the inner one, whether or not the renewal
 // has timed out.
-func TestLateRenewalAfterTheInner(t *testing.T) {
+func TestOuterDeadlineAllowsForDelayedRenewal(t *testing.T) {
 	for name, unlockAt := range map[string]time.Duration{
 		"still awaited": 10*time.Second + 500*time.Millisecond,
 		"timed out":     11*time.Second + 500*time.Millisecond,
@@ -88,7 +88,7 @@ func TestLateRenewalAfterTheInner(t *testing.T) {
 
 // A renewal times out while a long inner lock is held. The outer lock is still renewed in time
 // after the inner one is released.
-func TestRenewalAfterALongInner(t *testing.T) {
+func TestOuterIsRenewedAfterLongInnerIsReleased(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		f.At(time.Second)
 		inner := f.mustAcquire(time.Hour)
@@ -103,7 +103,7 @@ func TestRenewalAfterALongInner(t *testing.T) {
 }
 
 // A delayed renewal does not give a persistent key a TTL that is shorter than the inner lock's.
-func TestLateRenewalLeavesAPersistedKey(t *testing.T) {
+func TestDelayedRenewalDoesNotShortenAPersistentKey(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		late := f.client.DeliverLate(resp.Extends) // the renewal at 10s
 		f.At(10*time.Second + 300*time.Millisecond)
@@ -118,7 +118,7 @@ func TestLateRenewalLeavesAPersistedKey(t *testing.T) {
 }
 
 // The outer lock's renewal arrives after its release and fails. The inner lock is unaffected.
-func TestDelayedRenewalOfReleasedHandle(t *testing.T) {
+func TestDelayedRenewalOfOuterSparesInner(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		late := f.client.DeliverLate(resp.Extends)
 		f.At(10*time.Second + 200*time.Millisecond)

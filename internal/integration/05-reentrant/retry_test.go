@@ -48,7 +48,7 @@ func TestReleaseIsIdempotent(t *testing.T) {
 // A retried inner Unlock reports success within its own TTL, even if the shorter outer lease has
 // run out in the meantime.
 // Covers R4 in docs/faults.md.
-func TestInnerReleaseIsRemembered(t *testing.T) {
+func TestRetriedInnerUnlockSucceedsAfterOuterIsLost(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(time.Hour)
 		f.At(time.Second)

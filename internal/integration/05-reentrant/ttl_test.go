@@ -13,7 +13,7 @@ import (
 )
 
 // An inner lock with a shorter TTL changes neither the key's expiry nor the outer lock's deadline.
-func TestInnerNeverShortens(t *testing.T) {
+func TestShorterInnerTTLKeepsOuterLease(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		until := f.outer.Until()
 		f.At(time.Second)
@@ -31,7 +31,7 @@ func TestInnerNeverShortens(t *testing.T) {
 
 // An inner lock with a longer TTL extends the key, and the outer lock's renewals do not shorten it
 // while the inner lock is held.
-func TestInnerLengthens(t *testing.T) {
+func TestLongerInnerTTLExtendsTheKey(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		f.At(time.Second)
 		inner := f.mustAcquire(10 * time.Minute)
@@ -63,7 +63,7 @@ func TestOuterTTLReturnsAfterInnerUnlock(t *testing.T) {
 }
 
 // Releasing a long inner lock just before the WithMaxHold limit does not cut the outer lease short.
-func TestInnerUnlockNearMaxHold(t *testing.T) {
+func TestInnerUnlockNearMaxHoldKeepsOuterLease(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(time.Hour)
 		f.At(3580 * time.Second)
@@ -76,7 +76,7 @@ func TestInnerUnlockNearMaxHold(t *testing.T) {
 }
 
 // A short outer lease survives although the inner lock's Extend is never answered.
-func TestShortOuterOutlivesALongInner(t *testing.T) {
+func TestShortOuterSurvivesUnansweredInnerExtend(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		outer, err := f.locker.TryLock(f.ownerCtx, "order:2", 900*time.Millisecond)
 		require.NoError(f, err)
@@ -133,7 +133,7 @@ func TestInnerRenewalKeepsOuterDeadline(t *testing.T) {
 
 // If an operator removes the key's TTL, an inner acquire and release leave it that way, because any
 // TTL would shorten it. The last handle's renewal sets one again.
-func TestPersistedKey(t *testing.T) {
+func TestPersistentKeyGetsATTLOnlyFromTheLastHandle(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		value := f.node.Value(redisKey)
 		f.removeTTL()

@@ -91,7 +91,7 @@ func TestAcquireReportsRefusedConnections(t *testing.T) {
 }
 
 // The lock is reported busy only if the nodes that did not reply are too few to form a quorum.
-func TestBusyVersusUnknownOutcome(t *testing.T) {
+func TestBusyOnlyIfHungNodesCannotFormAQuorum(t *testing.T) {
 	for name, tc := range map[string]struct {
 		hungNodes int
 		wantBusy  bool

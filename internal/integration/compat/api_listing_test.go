@@ -201,7 +201,7 @@ func metrics() (lines []string) {
 }
 
 // The API listing contains exported declarations only, without parameter names.
-func TestExported(t *testing.T) {
+func TestAPIListingOmitsUnexportedAndParameterNames(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "lock.go", `package lock
 type Lock struct { Key string; token string }
 type hidden struct{}

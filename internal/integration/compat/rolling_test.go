@@ -185,7 +185,7 @@ func TestHolderNameFormat(t *testing.T) {
 }
 
 // Old and new Guards read each other's values and reject each other's stale writes.
-func TestRollingGuard(t *testing.T) {
+func TestOldAndNewGuardsShareData(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		ctx := context.Background()
 		rdb := w.Client("A", w.Node("Redis")).Redis()

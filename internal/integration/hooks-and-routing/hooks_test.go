@@ -27,14 +27,14 @@ const (
 	waitTimeout = 30 * time.Second
 )
 
-func TestClient(t *testing.T) {
+func TestLocksWorkWithAPlainClient(t *testing.T) {
 	server := redistest.Start(t)
 	testAllLocks(t, server.Client(t), func() redis.UniversalClient {
 		return redis.NewClient(&redis.Options{Addr: server.Addr()})
 	})
 }
 
-func TestClusterClient(t *testing.T) {
+func TestLocksWorkWithAClusterClient(t *testing.T) {
 	primary := redistest.StartCluster(t).Primary
 	testAllLocks(t, primary.Client(t), func() redis.UniversalClient {
 		return redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{primary.Addr()}})

@@ -30,7 +30,7 @@ func TestGuardReturnsWhenRedisHangs(t *testing.T) {
 }
 
 // When two holders write concurrently, the value with the higher token always remains.
-func TestGuardConcurrentWrites(t *testing.T) {
+func TestGuardKeepsNewerOfConcurrentWrites(t *testing.T) {
 	server := redistest.Start(t)
 	older, newer := failover.NewGuard(server.Client(t)), failover.NewGuard(server.Client(t))
 	for i := range 1000 {

@@ -16,7 +16,7 @@ import (
 )
 
 // The ACL rules in docs/production.md are enough to acquire, wait for, extend and release a lock.
-func TestPermissions(t *testing.T) {
+func TestDocumentedACLRulesAreSufficient(t *testing.T) {
 	for _, ch := range locks.Packages {
 		if ch.Number() < "02" {
 			continue

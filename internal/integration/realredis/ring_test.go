@@ -14,7 +14,7 @@ import (
 
 // A Ring is unsafe for locks: when a server dies, go-redis remaps its keys to another server,
 // where a second client acquires the lock at once.
-func TestRingAsksAnotherServer(t *testing.T) {
+func TestRingGrantsTheLockTwiceAfterACrash(t *testing.T) {
 	t.Parallel()
 	servers := map[string]*redistest.Server{"a": redistest.Start(t), "b": redistest.Start(t)}
 	ring := redis.NewRing(&redis.RingOptions{

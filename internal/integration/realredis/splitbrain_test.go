@@ -14,7 +14,7 @@ import (
 // Split brain. A primary that is partitioned from its replica and the Sentinels keeps serving its
 // clients, so both it and the promoted replica grant the same lock.
 // Covers F1 in docs/faults.md.
-func TestBothSidesGrant(t *testing.T) {
+func TestSplitBrainGrantsTheLockTwice(t *testing.T) {
 	t.Parallel()
 	group := redistest.StartPartitionableGroup(t)
 	minority, majority := reentrant.New(group.Primary.Client(t)), reentrant.New(group.Client(t))
@@ -29,7 +29,7 @@ func TestBothSidesGrant(t *testing.T) {
 // min-replicas-to-write makes a partitioned primary reject locks after min-replicas-max-lag. A lock
 // acquired before then can still have two holders.
 // Covers F1 in docs/faults.md.
-func TestMinReplicasNarrowTheSplit(t *testing.T) {
+func TestMinReplicasOnlyShortensSplitBrain(t *testing.T) {
 	t.Parallel()
 	group := redistest.StartPartitionableGroup(t)
 	oldPrimary := group.Primary.Client(t)

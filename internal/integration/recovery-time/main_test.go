@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestDeployment runs this test binary again, as the pod.
+// TestStoppedPodBlocksWaitersUnlessItUnlocks runs this test binary again, as the pod.
 func TestMain(m *testing.M) {
 	if os.Getenv("POD_LOCK") == "" {
 		os.Exit(m.Run())

@@ -18,7 +18,7 @@ import (
 
 // The replica is promoted, and the DNS name follows. Open connections stay on the old primary.
 // Covers C2 in docs/faults.md.
-func TestPlannedFailover(t *testing.T) {
+func TestPlannedFailoverLosesNoLock(t *testing.T) {
 	forEachLock(t, chapters(), persistent, func(t *testing.T, f fixture) {
 		var replicas []*redistest.Server
 		for _, server := range f.servers {
@@ -37,7 +37,7 @@ func TestPlannedFailover(t *testing.T) {
 
 // Each server in turn restarts with its data.
 // Covers C1, C3 in docs/faults.md.
-func TestRestart(t *testing.T) {
+func TestRestartWithDataLosesNoLock(t *testing.T) {
 	forEachLock(t, chapters(), persistent, func(t *testing.T, f fixture) {
 		f.requireNoLockLost(t, func() {
 			for _, server := range f.servers {
@@ -50,7 +50,7 @@ func TestRestart(t *testing.T) {
 
 // A Redis that restarts empty violates mutual exclusion: the waiters acquire at once, and the
 // holders find out only at their next renewal.
-func TestRestartWithoutData(t *testing.T) {
+func TestRestartWithoutDataLosesEveryLock(t *testing.T) {
 	singleNodeLeases := slices.DeleteFunc(chapters(), func(ch locks.Chapter) bool {
 		return ch.ErrLockLost == nil || ch.Nodes > 1
 	})

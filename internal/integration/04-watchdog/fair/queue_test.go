@@ -25,7 +25,7 @@ func TestHandoffIsFIFOAndImmediate(t *testing.T) {
 }
 
 // The holder crashes. The first waiter acquires the lock as soon as the key expires.
-func TestDeadHolder(t *testing.T) {
+func TestCrashedHolderBlocksUntilItsKeyExpires(t *testing.T) {
 	order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
 		lockInOrder(w, a, b, c)
 		w.At(5 * time.Second)
@@ -37,7 +37,7 @@ func TestDeadHolder(t *testing.T) {
 }
 
 // B and C crash while waiting. D acquires the lock when their queue entries have expired.
-func TestDeadWaiters(t *testing.T) {
+func TestCrashedWaitersAreSkipped(t *testing.T) {
 	order := simulate(t, func(w *sim.World, a, b, c, d *client) {
 		lockInOrder(w, a, b, c, d)
 		w.At(5 * time.Second)
@@ -52,7 +52,7 @@ func TestDeadWaiters(t *testing.T) {
 }
 
 // B and C are paused while waiting. Together they delay D by at most 3.5 seconds.
-func TestFrozenWaiters(t *testing.T) {
+func TestPausedWaitersAreSkipped(t *testing.T) {
 	simulate(t, func(w *sim.World, a, b, c, d *client) {
 		lockInOrder(w, a, b, c, d)
 		w.At(5 * time.Second)

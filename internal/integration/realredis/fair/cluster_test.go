@@ -10,7 +10,7 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-func TestCluster(t *testing.T) {
+func TestQueueWorksOnACluster(t *testing.T) {
 	cluster := redistest.StartCluster(t)
 	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{cluster.Primary.Addr()}})
 	defer rdb.Close()

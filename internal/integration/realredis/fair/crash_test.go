@@ -20,7 +20,7 @@ import (
 const workerTTL = time.Second
 
 // A killed waiter is dropped when its queue entry expires, and the next waiter then acquires.
-func TestKilledInTheQueue(t *testing.T) {
+func TestKilledWaiterIsDroppedFromTheQueue(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
 	admin := server.Client(t)
@@ -38,7 +38,7 @@ func TestKilledInTheQueue(t *testing.T) {
 
 // Eight processes contend while they are killed or paused at random points. Mutual exclusion
 // holds, no live waiter is overtaken, and the others make progress.
-func TestKilledAnywhere(t *testing.T) {
+func TestRandomKillsKeepExclusionAndOrder(t *testing.T) {
 	t.Parallel()
 	const backoff = workerTTL / 5 // a queue entry then lasts a little longer than the lock
 	server := redistest.Start(t)

@@ -16,7 +16,7 @@ import (
 )
 
 // The fair lock and chapter 04's lock exclude each other on the same key.
-func TestBesideChapter4(t *testing.T) {
+func TestFairAndWatchdogLocksExcludeEachOther(t *testing.T) {
 	rdb := redistest.Start(t).Client(t)
 	var wg sync.WaitGroup
 	var holders atomic.Int32

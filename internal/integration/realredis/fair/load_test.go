@@ -14,7 +14,7 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-func TestTenThousandWaiters(t *testing.T) {
+func TestTenThousandWaitersAllAcquire(t *testing.T) {
 	if os.Getenv("REDISLOCK_LONG") == "" {
 		t.Skip("takes half a minute; set REDISLOCK_LONG=1")
 	}

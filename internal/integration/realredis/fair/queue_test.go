@@ -24,7 +24,7 @@ func TestUnlockReportsALostLockWhileOthersWait(t *testing.T) {
 }
 
 // If Redis loses its data, the waiters queue again, and the old holder's Unlock reports the loss.
-func TestFlush(t *testing.T) {
+func TestWaitersRequeueAfterDataLoss(t *testing.T) {
 	server := redistest.Start(t)
 	admin := server.Client(t)
 	locker := fair.New(server.Client(t))

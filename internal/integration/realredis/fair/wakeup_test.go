@@ -18,7 +18,7 @@ import (
 var rarePolling = fair.WithBackoff(time.Minute, time.Minute)
 
 // The subscription breaks just before the release. The waiter acquires on its next retry.
-func TestLostMessage(t *testing.T) {
+func TestWaiterPollsAfterLosingItsSubscription(t *testing.T) {
 	server := redistest.Start(t)
 	admin := server.Client(t)
 	held := mustLock(t, fair.New(server.Client(t)))
@@ -43,7 +43,7 @@ func TestReleaseWakesAWaiterOfTheSameClient(t *testing.T) {
 }
 
 // A user without pub/sub permissions falls back to polling, and keeps its queue position.
-func TestWithoutChannels(t *testing.T) {
+func TestWaiterWithoutPubSubPermissionPolls(t *testing.T) {
 	server := redistest.Start(t)
 	admin := server.Client(t)
 	require.NoError(t, admin.ACLSetUser(ctx, "app", "on", ">pw", "resetchannels",
@@ -71,7 +71,7 @@ func TestWithoutChannels(t *testing.T) {
 }
 
 // All waiters of one client share a subscription, however many Lockers and keys there are.
-func TestOneSubscription(t *testing.T) {
+func TestWaitersOfOneClientShareASubscription(t *testing.T) {
 	const waiters = 20
 	server := redistest.Start(t)
 	admin, rdb := server.Client(t), server.Client(t)
