@@ -71,7 +71,7 @@ func TestDefaultTimeoutAllowsForNewConnections(t *testing.T) {
 	})
 }
 
-// The default request timeout shrinks with the TTL, but a 60 ms TTL still allows a 4 ms reply.
+// A short TTL does not shorten the attempt's timeout, so a reply after 4 ms still counts.
 func TestShortTTLAllowsForARoundTrip(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")

@@ -30,7 +30,9 @@ func TestNewRejectsMissingAndDuplicateNodes(t *testing.T) {
 		"one client": {
 			nodes{one, node("127.0.0.1:6380"), one}, "nodes 1 and 3 are the same server",
 		},
-		"one address":     {nodes{one, node("127.0.0.1:6379")}, "nodes 1 and 2 are the same server"},
+		"one address": {
+			nodes{one, node("127.0.0.1:6379")}, "nodes 1 and 2 are the same server",
+		},
 		"localhost":       {nodes{one, node("localhost:6379")}, "the same server"},
 		"upper case":      {nodes{node("LocalHost:6379"), one}, "the same server"},
 		"IPv6":            {nodes{one, node("[::1]:6379")}, "the same server"},

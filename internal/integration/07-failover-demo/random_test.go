@@ -84,7 +84,9 @@ func runRandomSchedule(t *testing.T, seed uint64) (acquired, failed int) {
 			},
 			func(a actor, _ *sim.Node) { a.client.PauseBefore(resp.Named("settle")) },
 			func(a actor, _ *sim.Node) { a.client.PauseAfter(resp.Named("acquire")) },
-			func(_ actor, n *sim.Node) { n.JumpClock(time.Duration(random.IntN(60)) * time.Second) },
+			func(_ actor, n *sim.Node) {
+				n.JumpClock(time.Duration(random.IntN(60)) * time.Second)
+			},
 			func(_ actor, n *sim.Node) { n.Crash() },
 		}
 		// Each round injects one or two faults, lets one or two clients try, and heals the faults.
