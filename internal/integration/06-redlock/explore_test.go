@@ -33,7 +33,7 @@ func TestExplore(t *testing.T) {
 
 // A node that restarts empty, or whose clock jumps, gives two clients valid leases.
 // Covers Q6 in docs/faults.md.
-func TestExploreFindsTwoHoldersAfterDataLossOrClockJump(t *testing.T) {
+func TestExploreFindsTwoHolders(t *testing.T) {
 	skipIfShort(t)
 	if sim.RaceDetector {
 		t.Skip("too slow under the race detector")
