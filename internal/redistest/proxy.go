@@ -2,13 +2,11 @@ package redistest
 
 import (
 	"bufio"
-	"context"
 	"io"
 	"net"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/alicebob/miniredis/v2/proto"
@@ -34,9 +32,11 @@ type Proxy struct {
 	refusal     string // the error set by Refuse
 	clients     []net.Conn
 	requests    []string
-	rules       []resp.Rule[*Late]
+	rules       []proxyRule
 	delay       time.Duration
 }
+
+type proxyRule = resp.Rule[*Late]
 
 // NewProxy starts a proxy to the server at target. It keeps working if the server restarts.
 func NewProxy(t T, target string) *Proxy {
@@ -57,20 +57,26 @@ func (p *Proxy) Client(t T, opts ...func(*redis.Options)) *redis.Client {
 }
 
 // LoseReply lets the server execute the request, then closes the connection without a reply.
-func (p *Proxy) LoseReply(m resp.Match, times int) { p.addRule(resp.LoseReply, m, times) }
+func (p *Proxy) LoseReply(m resp.Match, times int) {
+	p.addRule(proxyRule{Fault: resp.LoseReply, Match: m, Times: times})
+}
 
 // LoseRequest closes the client's connection without forwarding the request.
-func (p *Proxy) LoseRequest(m resp.Match, times int) { p.addRule(resp.LoseRequest, m, times) }
+func (p *Proxy) LoseRequest(m resp.Match, times int) {
+	p.addRule(proxyRule{Fault: resp.LoseRequest, Match: m, Times: times})
+}
 
 // DeliverLate holds the next matching request until [Late.Deliver], even if the client gives up.
-func (p *Proxy) DeliverLate(m resp.Match) *Late { return p.addRule(resp.DeliverLate, m, 1) }
+func (p *Proxy) DeliverLate(m resp.Match) *Late {
+	late := newLate(p.t)
+	p.addRule(proxyRule{Fault: resp.DeliverLate, Match: m, Times: 1, Late: late})
+	return late
+}
 
-func (p *Proxy) addRule(f resp.Fault, m resp.Match, times int) *Late {
+func (p *Proxy) addRule(rule proxyRule) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	late := &Late{t: p.t, release: make(chan struct{}), done: make(chan struct{})}
-	p.rules = append(p.rules, resp.Rule[*Late]{Fault: f, Match: m, Times: times, Late: late})
-	return late
+	p.rules = append(p.rules, rule)
 }
 
 // Refuse makes the proxy reply with an error, such as "READONLY ...", instead of forwarding
@@ -123,46 +129,68 @@ func (p *Proxy) Move(target string) {
 	p.target = target
 }
 
-// serve forwards the requests of one connection, and their replies.
+// serve forwards the requests of one connection, and their replies. Returning closes the
+// connection, which is how a request or a reply gets lost.
 func (p *Proxy) serve(client, server net.Conn) {
 	defer client.Close()
 	defer server.Close()
 	replies := make(chan string)
 	p.running.Go(func() { p.readReplies(server, client, replies) })
-	for requests := bufio.NewReader(client); ; {
+
+	requests := bufio.NewReader(client)
+	for {
 		args, request, err := resp.ReadRequest(requests)
 		if err != nil {
 			return
 		}
-		r, refusal, delay := p.faultFor(args)
-		if r.Fault == resp.LoseRequest || r.Fault == resp.DeliverLate && !r.Late.hold(p.ctx) {
+		plan := p.planRequest(args)
+		if plan.fault == resp.LoseRequest {
 			return
 		}
-		reply, ok := "-"+refusal+"\r\n", true
-		if refusal == "" || r.Fault != 0 {
-			_, _ = io.WriteString(server, request) // an error means that there will be no reply
-			reply, ok = <-replies
+		if plan.fault == resp.DeliverLate && !plan.late.hold(p.ctx) {
+			return
 		}
-		if !ok || !p.sleep(delay) || r.Fault == resp.LoseReply {
+
+		var reply string
+		if plan.refusal != "" {
+			reply = "-" + plan.refusal + "\r\n" // a RESP error
+		} else {
+			_, _ = io.WriteString(server, request) // on an error, readReplies closes replies
+			var serverIsUp bool
+			reply, serverIsUp = <-replies
+			if !serverIsUp {
+				return
+			}
+		}
+
+		if !p.sleep(plan.delay) {
+			return
+		}
+		if plan.fault == resp.LoseReply {
 			return
 		}
 		_, _ = io.WriteString(client, reply) // an error means that the client has left
-		if r.Fault == resp.DeliverLate {
-			close(r.Late.done)
+		if plan.fault == resp.DeliverLate {
+			close(plan.late.answered)
 		}
 	}
 }
+
+// pubSubMessage is how a published message starts in RESP3: a push of three elements, the first
+// of which is "message".
+const pubSubMessage = ">3\r\n$7\r\nmessage\r\n"
 
 // readReplies sends the server's replies to the channel, and pub/sub messages to the client.
 func (p *Proxy) readReplies(server, client net.Conn, replies chan<- string) {
 	defer client.Close() // so that an idle client notices when the server exits
 	defer close(replies)
-	for r := bufio.NewReader(server); ; {
+	r := bufio.NewReader(server)
+	for {
 		reply, err := proto.Read(r)
 		switch {
 		case err != nil:
 			return
-		case strings.HasPrefix(reply, ">3\r\n$7\r\nmessage\r\n"):
+		case strings.HasPrefix(reply, pubSubMessage):
 			_, _ = io.WriteString(client, reply)
 		default:
 			select {
@@ -184,46 +212,25 @@ func (p *Proxy) route(client net.Conn) string {
 	return p.target
 }
 
-// faultFor records a request and decides which faults apply to it.
-func (p *Proxy) faultFor(args []string) (r resp.Rule[*Late], refusal string, delay time.Duration) {
+// requestPlan is what the proxy does to one request. The zero value forwards it undisturbed.
+type requestPlan struct {
+	fault   resp.Fault
+	late    *Late         // holds the request, if fault is DeliverLate
+	refusal string        // if set, the error to reply with instead of forwarding the request
+	delay   time.Duration // before the reply
+}
+
+// planRequest records a request and decides which faults apply to it.
+func (p *Proxy) planRequest(args []string) requestPlan {
 	if resp.Setup(args) {
-		return r, "", 0
+		return requestPlan{}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.requests = append(p.requests, resp.Name(args))
-	return resp.Fire(p.rules, args, resp.LoseRequest, resp.LoseReply, resp.DeliverLate), p.refusal, p.delay
-}
-
-// Late is a request that the proxy is holding back.
-type Late struct {
-	t       T
-	caught  atomic.Bool
-	release chan struct{}
-	done    chan struct{} // closed once it has been answered
-}
-
-// Caught reports whether a matching request has arrived.
-func (l *Late) Caught() bool { return l.caught.Load() }
-
-// Deliver forwards the request and waits until the server has executed it. Call it only once.
-func (l *Late) Deliver() {
-	l.t.Helper()
-	close(l.release)
-	select {
-	case <-l.done:
-	case <-time.After(waitTimeout):
-		l.t.Errorf("redistest: no late request was answered within %v", waitTimeout)
+	rule := resp.Fire(p.rules, args, resp.LoseRequest, resp.LoseReply, resp.DeliverLate)
+	if rule.Fault == 0 { // no rule matches
+		return requestPlan{refusal: p.refusal, delay: p.delay}
 	}
-}
-
-// hold blocks until Deliver is called. It returns false if ctx is cancelled first.
-func (l *Late) hold(ctx context.Context) bool {
-	l.caught.Store(true)
-	select {
-	case <-l.release:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return requestPlan{fault: rule.Fault, late: rule.Late, delay: p.delay}
 }
