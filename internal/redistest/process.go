@@ -1,12 +1,9 @@
 package redistest
 
 import (
-	"bytes"
 	"fmt"
 	"os/exec"
 	"runtime"
-	"strings"
-	"sync"
 	"time"
 )
 
@@ -14,13 +11,9 @@ import (
 type Process struct {
 	t      T
 	cmd    *exec.Cmd
-	out    *output // set for servers only
+	out    *syncBuffer // set by launch; nil for other programs
 	exited chan struct{}
 }
-
-// tieToParent makes a command die with the test binary even if no cleanup runs, as after a panic
-// in a goroutine, -timeout or SIGKILL. Only Linux supports this.
-var tieToParent = func(*exec.Cmd) {}
 
 // Run starts a command. Its output goes to cmd.Stdout and cmd.Stderr.
 func Run(t T, cmd *exec.Cmd) (*Process, error) {
@@ -45,29 +38,6 @@ func Run(t T, cmd *exec.Cmd) (*Process, error) {
 		return nil, err
 	}
 	t.Cleanup(p.Crash)
-	return p, nil
-}
-
-// launch starts a server. If it exits by itself and the test fails, its last output is logged.
-func launch(t T, path, dir string, args []string) (*Process, error) {
-	out := new(output)
-	cmd := exec.Command(path, args...)
-	cmd.Dir = dir
-	cmd.Stdout = out
-	cmd.Stderr = out
-	p, err := Run(t, cmd)
-	if err != nil {
-		return nil, err
-	}
-	p.out = out
-	t.Cleanup(func() {
-		p.Crash()
-		if t.Failed() && cmd.ProcessState.String() != "signal: killed" {
-			lines := strings.Split(strings.TrimSpace(out.String()), "\n")
-			tail := strings.Join(lines[max(0, len(lines)-5):], "\n")
-			t.Logf("last output of %s (pid %d):\n%s", cmd, p.pid(), tail)
-		}
-	})
 	return p, nil
 }
 
@@ -108,7 +78,8 @@ func (p *Process) pid() int { return p.cmd.Process.Pid }
 // Poll calls done until it returns true or an error, the process exits, or waitTimeout passes.
 func (p *Process) Poll(done func() (bool, error)) error {
 	deadline := time.After(waitTimeout)
-	for delay := pollInterval; ; delay = min(delay+time.Millisecond, 10*pollInterval) {
+	delay := pollInterval
+	for {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
@@ -119,6 +90,7 @@ func (p *Process) Poll(done func() (bool, error)) error {
 		case <-deadline:
 			return fmt.Errorf("timed out after %v", waitTimeout)
 		}
+		delay = min(delay+time.Millisecond, maxPollInterval)
 	}
 }
 
@@ -128,31 +100,4 @@ func (p *Process) await(what string, done func() (bool, error)) {
 	if err := p.Poll(done); err != nil {
 		p.t.Fatalf("redistest: waiting until %s: %v", what, err)
 	}
-}
-
-// awaitOutput waits until a starting server has printed text.
-func (p *Process) awaitOutput(text string) error {
-	err := p.Poll(func() (bool, error) { return strings.Contains(p.out.String(), text), nil })
-	if err != nil && strings.Contains(p.out.String(), "already in use") {
-		return errPortInUse
-	}
-	return err
-}
-
-// output is a buffer that can be read while a process writes to it.
-type output struct {
-	mu  sync.Mutex
-	buf bytes.Buffer
-}
-
-func (o *output) Write(b []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.buf.Write(b)
-}
-
-func (o *output) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.buf.String()
 }

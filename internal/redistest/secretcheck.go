@@ -29,7 +29,7 @@ func RunWithSecretCheck(m interface{ Run() int }) int {
 	if err != nil {
 		panic(err)
 	}
-	var printed output
+	var printed syncBuffer
 	cmd := exec.Command(program, os.Args[1:]...)
 	cmd.Env = append(os.Environ(), childEnv+"=1")
 	cmd.Stdout = io.MultiWriter(os.Stdout, &printed)

@@ -12,22 +12,12 @@ import (
 
 const (
 	// waitTimeout bounds every wait in this package. It is only reached when something is broken.
-	waitTimeout  = 30 * time.Second
-	pollInterval = 5 * time.Millisecond
-)
+	waitTimeout = 30 * time.Second
 
-// T is the part of testing.TB that this package uses. [Scope] implements it for programs.
-type T interface {
-	Helper()
-	Cleanup(func())
-	TempDir() string
-	Failed() bool
-	Logf(format string, args ...any)
-	Errorf(format string, args ...any)
-	Fatal(args ...any)
-	Fatalf(format string, args ...any)
-	Skip(args ...any)
-}
+	// Polling starts at pollInterval and slows down to maxPollInterval.
+	pollInterval    = 5 * time.Millisecond
+	maxPollInterval = 50 * time.Millisecond
+)
 
 // Server is a redis-server that belongs to one test. Only Addr is safe for concurrent use.
 //
@@ -85,7 +75,7 @@ func (s *Server) Restart() {
 	deadline := time.Now().Add(waitTimeout)
 	err := s.start()
 	for errors.Is(err, errPortInUse) && time.Now().Before(deadline) {
-		time.Sleep(10 * pollInterval)
+		time.Sleep(maxPollInterval)
 		err = s.start()
 	}
 	if err != nil {

@@ -22,25 +22,35 @@ func sendCont(p *os.Process) error { return p.Signal(syscall.SIGCONT) }
 // isStopped reports whether SIGSTOP has taken effect. It avoids wait4 with WUNTRACED, which could
 // steal the exit status from the pending cmd.Wait.
 func isStopped(pid int) (bool, error) {
-	if runtime.GOOS != "linux" {
-		out, err := exec.Command("ps", "-o", "stat=", "-p", strconv.Itoa(pid)).Output()
-		return strings.HasPrefix(strings.TrimSpace(string(out)), "T"), err
+	if runtime.GOOS == "linux" {
+		return allThreadsStopped(pid)
 	}
-	// Signals stop threads one by one.
+	state, err := exec.Command("ps", "-o", "stat=", "-p", strconv.Itoa(pid)).Output()
+	return isStoppedState(string(state)), err
+}
+
+// allThreadsStopped checks every thread in /proc, because a signal stops them one by one.
+func allThreadsStopped(pid int) (bool, error) {
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
 	if err != nil || len(threads) == 0 {
 		return false, err
 	}
 	for _, file := range threads {
-		stat, err := os.ReadFile(file)
+		content, err := os.ReadFile(file)
 		if err != nil {
 			return false, nil // the thread has just exited; poll again
 		}
-		// The state follows the name, which is in parentheses and may contain any character.
-		_, state, _ := strings.Cut(string(stat[strings.LastIndex(string(stat), ")")+1:]), " ")
-		if !strings.HasPrefix(state, "T") {
+		// The format is "id (name) state ...", and the name may contain any character.
+		stat := string(content)
+		afterName := stat[strings.LastIndex(stat, ")")+1:]
+		if !isStoppedState(afterName) {
 			return false, nil
 		}
 	}
 	return true, nil
+}
+
+// isStoppedState reports whether text starts with T, the state of a stopped process in ps(1).
+func isStoppedState(text string) bool {
+	return strings.HasPrefix(strings.TrimSpace(text), "T")
 }
