@@ -5,6 +5,7 @@ import (
 	"strconv"
 )
 
+// lastSlot is the highest hash slot of a Redis Cluster.
 const lastSlot = 16383
 
 // Cluster is a Redis Cluster of two primaries. One of them serves nearly all slots, so a test
@@ -71,10 +72,10 @@ func (c *Cluster) BeginMigration(key string) {
 func (c *Cluster) FinishMigration(key string) (moved int) {
 	slot := c.Primary.do("CLUSTER", "KEYSLOT", key).Val()
 	c.Primary.await("the slot is empty", func() (bool, error) {
-		keys, err := c.Primary.do("CLUSTER", "GETKEYSINSLOT", slot, 100).StringSlice()
+		const batchSize = 100
+		keys, err := c.Primary.do("CLUSTER", "GETKEYSINSLOT", slot, batchSize).StringSlice()
 		for _, k := range keys {
-			cmd := c.Primary.do("MIGRATE", "127.0.0.1", c.Target.port, k, 0, waitTimeout.Milliseconds())
-			if cmd.Val() == "OK" {
+			if c.migrateKey(k) {
 				moved++
 			}
 		}
@@ -84,4 +85,11 @@ func (c *Cluster) FinishMigration(key string) (moved int) {
 	c.Target.do("CLUSTER", "SETSLOT", slot, "NODE", targetID)
 	c.Primary.do("CLUSTER", "SETSLOT", slot, "NODE", targetID)
 	return moved
+}
+
+// migrateKey moves one key to Target. It returns false if the key no longer exists.
+func (c *Cluster) migrateKey(key string) bool {
+	const database = 0
+	timeout := waitTimeout.Milliseconds()
+	return c.Primary.do("MIGRATE", "127.0.0.1", c.Target.port, key, database, timeout).Val() == "OK"
 }

@@ -112,8 +112,8 @@ func (l *Link) serve(client, server net.Conn) {
 	l.mu.Lock()
 	l.conns[c] = true
 	l.mu.Unlock()
-	l.running.Go(func() { l.forward(c, server, client) })
-	l.forward(c, client, server)
+	l.running.Go(func() { l.forward(c, server, client) }) // requests
+	l.forward(c, client, server)                          // replies
 }
 
 // forward copies one direction of a connection until either end closes.

@@ -2,7 +2,6 @@ package redistest
 
 import (
 	"context"
-	"errors"
 	"net"
 	"sync"
 	"time"
@@ -40,7 +39,10 @@ func (l *listener) listen(t T, route func(net.Conn) string, serve func(client, s
 			_ = client.Close()
 			return
 		}
-		context.AfterFunc(ctx, func() { _ = errors.Join(client.Close(), server.Close()) })
+		context.AfterFunc(ctx, func() {
+			_ = client.Close()
+			_ = server.Close()
+		})
 		serve(client, server)
 	}
 	l.running.Go(func() {

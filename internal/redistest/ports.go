@@ -29,10 +29,12 @@ var (
 
 // freePort returns the next unused port of this process's block.
 func freePort() (int, error) {
-	block := firstPort + os.Getpid()%portBlocks*portsPerProcess
+	block := os.Getpid() % portBlocks
+	blockStart := firstPort + block*portsPerProcess
 	var lastErr error
 	for range portsPerProcess {
-		port := block + int(portsAllocated.Add(1)%portsPerProcess)
+		n := portsAllocated.Add(1)
+		port := blockStart + int(n%portsPerProcess)
 		l, err := net.Listen("tcp", loopback(port))
 		if err == nil {
 			return port, l.Close()

@@ -9,17 +9,18 @@ import (
 
 // FindProgram returns the path of the first of the named programs that is installed. If there is
 // none, it skips the test, or fails it if the environment variable requireEnv is 1.
+//
+// The skipMessage must complete the sentence "there is ...", as in "no psql: install postgresql".
 func FindProgram(t T, requireEnv, skipMessage string, names ...string) string {
 	t.Helper()
-	path, ok := lookPath(names)
-	switch {
-	case ok:
-	case os.Getenv(requireEnv) == "1":
-		t.Fatal(requireEnv + "=1, but there is " + skipMessage)
-	default:
-		t.Skip(skipMessage)
+	if path, ok := lookPath(names); ok {
+		return path
 	}
-	return path
+	if os.Getenv(requireEnv) == "1" {
+		t.Fatal(requireEnv + "=1, but there is " + skipMessage)
+	}
+	t.Skip(skipMessage)
+	return ""
 }
 
 func lookPath(names []string) (path string, ok bool) {

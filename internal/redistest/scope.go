@@ -19,6 +19,9 @@ type Scope struct {
 
 var _ T = (*Scope)(nil)
 
+// maxErrors keeps an error that repeats from flooding the output.
+const maxErrors = 10
+
 // errFatal is the panic value with which Fatal unwinds to WithScope.
 var errFatal = errors.New("redistest: fatal error")
 
@@ -79,11 +82,11 @@ func (s *Scope) Failed() bool {
 	return len(s.errs) > 0
 }
 
-// Errorf records an error for WithScope to return. Only the first ten are kept.
+// Errorf records an error for WithScope to return. Only the first maxErrors are kept.
 func (s *Scope) Errorf(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.errs) < 10 {
+	if len(s.errs) < maxErrors {
 		s.errs = append(s.errs, fmt.Errorf(format, args...))
 	}
 }
@@ -96,7 +99,8 @@ func (s *Scope) Fatalf(format string, args ...any) {
 
 // Logf appends to servers.log in Root.
 func (s *Scope) Logf(format string, args ...any) {
-	log, err := os.OpenFile(filepath.Join(s.Root, "servers.log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	path := filepath.Join(s.Root, "servers.log")
+	log, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return
 	}

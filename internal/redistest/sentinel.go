@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -83,7 +84,8 @@ func (g *Group) FailOver() {
 // catch up. SENTINEL FAILOVER would not do, because the old primary keeps accepting writes.
 func (g *Group) PlannedFailover() {
 	g.t.Helper()
-	g.Primary.do("CLIENT", "PAUSE", (2 * waitTimeout).Milliseconds(), "WRITE")
+	const pause = 2 * waitTimeout // outlasts the wait for the replica
+	g.Primary.do("CLIENT", "PAUSE", pause.Milliseconds(), "WRITE")
 	g.Primary.awaitCaughtUp(g.Replica)
 	g.FailOver()
 }
@@ -143,19 +145,25 @@ func (g *Group) start() {
 	}
 }
 
-// After a split vote, Sentinels retry in twice the failover-timeout, so that is short.
-const sentinelConfig = `port %d
-bind 127.0.0.1
-sentinel monitor %s 127.0.0.1 %d %d
-sentinel down-after-milliseconds %[2]s 60000
-sentinel failover-timeout %[2]s 2000
-`
+// sentinelConfig returns the configuration file of a Sentinel that listens on port.
+func (g *Group) sentinelConfig(port int) string {
+	lines := []string{
+		fmt.Sprintf("port %d", port),
+		"bind 127.0.0.1",
+		fmt.Sprintf("sentinel monitor %s 127.0.0.1 %d %d",
+			masterName, g.primaryPort, sentinelQuorum),
+		// Long, until detectFailuresQuickly shortens it.
+		fmt.Sprintf("sentinel down-after-milliseconds %s 60000", masterName),
+		// Short, because after a split vote the Sentinels wait twice this long to retry.
+		fmt.Sprintf("sentinel failover-timeout %s 2000", masterName),
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
 
 func (g *Group) startSentinel(port int) error {
 	dir := g.t.TempDir()
 	file := filepath.Join(dir, "sentinel.conf")
-	config := fmt.Sprintf(sentinelConfig, port, masterName, g.primaryPort, sentinelQuorum)
-	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(g.sentinelConfig(port)), 0o600); err != nil {
 		return err
 	}
 	p, err := launch(g.t, g.Primary.path, dir, []string{file, "--sentinel"})
