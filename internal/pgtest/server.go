@@ -27,6 +27,7 @@ const shutdownTimeout = time.Minute
 func Start(t *testing.T) *sql.DB {
 	t.Helper()
 	initdb, postgres := findProgram(t, "initdb"), findProgram(t, "postgres")
+	// The path of t.TempDir can be too long for a Unix socket.
 	dir, err := os.MkdirTemp("", "redislock-pg")
 	if err != nil {
 		t.Fatal(err)
@@ -34,27 +35,21 @@ func Start(t *testing.T) *sql.DB {
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	command := unprivileged(t, dir)
 
-	data := filepath.Join(dir, "data")
-	create := command(initdb, "-D", data, "-U", "shop", "-A", "trust",
-		"-E", "UTF8", "--no-locale", "--no-sync")
+	dataDir := filepath.Join(dir, "data")
+	create := command(initdb, "--pgdata", dataDir, "--username", "shop", "--auth", "trust",
+		"--encoding", "UTF8", "--no-locale", "--no-sync")
 	if output, err := create.CombinedOutput(); err != nil {
 		t.Fatalf("initdb: %v\n%s", err, output)
 	}
+
 	var output bytes.Buffer
-	server := command(postgres, "-D", data, "-k", dir, "-c", "listen_addresses=", "-c", "fsync=off")
+	server := command(postgres, "-D", dataDir,
+		"-c", "unix_socket_directories="+dir,
+		"-c", "listen_addresses=", // no TCP
+		"-c", "fsync=off")
 	server.Stdout = &output
 	server.Stderr = &output
-	process, err := redistest.Run(t, server)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = server.Process.Signal(os.Interrupt) // SIGKILL would leak shared memory
-		select {
-		case <-process.Exited():
-		case <-time.After(shutdownTimeout):
-		}
-	})
+	process := runServer(t, server)
 
 	db, err := sql.Open("postgres", "host="+dir+" user=shop dbname=postgres sslmode=disable")
 	if err != nil {
@@ -66,6 +61,23 @@ func Start(t *testing.T) *sql.DB {
 		t.Fatalf("postgres did not start: %v, %v\n%s", err, db.Ping(), output.String())
 	}
 	return db
+}
+
+// runServer starts server, and shuts it down cleanly when the test ends.
+func runServer(t *testing.T, server *exec.Cmd) *redistest.Process {
+	t.Helper()
+	process, err := redistest.Run(t, server)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = server.Process.Signal(os.Interrupt) // SIGKILL would leak shared memory
+		select {
+		case <-process.Exited():
+		case <-time.After(shutdownTimeout):
+		}
+	})
+	return process
 }
 
 // findProgram locates a PostgreSQL program. Debian installs them outside the PATH.
@@ -94,8 +106,10 @@ func unprivileged(t *testing.T, dir string) func(name string, args ...string) *e
 		t.Fatal(err)
 	}
 	return func(name string, args ...string) *exec.Cmd {
-		flags := []string{"--reuid", u.Uid, "--regid", u.Gid, "--clear-groups", "--pdeathsig", "SIGKILL", name}
-		cmd := exec.Command("setpriv", append(flags, args...)...)
+		cmd := exec.Command("setpriv", "--reuid", u.Uid, "--regid", u.Gid, "--clear-groups",
+			"--pdeathsig", "SIGKILL", // changing the user clears the one that redistest.Run sets
+			name)
+		cmd.Args = append(cmd.Args, args...)
 		cmd.Dir = dir
 		return cmd
 	}
