@@ -34,7 +34,7 @@ func TestMoveTakesEffectAfterKillConnections(t *testing.T) {
 	link.KillConnections()
 	require.Equal(t, 1, link.Stats().KilledConns)
 	moved := func() bool { return c.Get(t.Context(), "k").Err() == redis.Nil }
-	require.Eventually(t, moved, waitTimeout, pollInterval)
+	eventually(t, moved)
 }
 
 func TestLinkDelay(t *testing.T) {
@@ -45,4 +45,23 @@ func TestLinkDelay(t *testing.T) {
 	require.NoError(t, c.Ping(t.Context()).Err())
 	require.GreaterOrEqual(t, time.Since(start), delay)
 	require.Equal(t, len("+PONG\r\n"), link.Stats().DelayedBytes)
+}
+
+// A silent link drops replicated writes while the primary still lists the replica as connected.
+func TestPrimaryDoesNotNoticeASilentLink(t *testing.T) {
+	ctx := t.Context()
+	primary := Start(t)
+	link := NewLink(t, primary.Addr())
+	replica := Start(t, link.ReplicaOf()...).Client(t)
+	c := primary.Client(t)
+	eventually(t, func() bool { // replication works
+		err := c.Set(ctx, "before", "1", 0).Err()
+		return err == nil && replica.Exists(ctx, "before").Val() == 1
+	})
+
+	link.Silence()
+	require.NoError(t, c.Set(ctx, "after", "1", 0).Err())
+	require.Zero(t, c.Wait(ctx, 1, 100*time.Millisecond).Val(), "no replica acknowledges")
+	require.Contains(t, c.Info(ctx, "replication").Val(), "connected_slaves:1")
+	require.ErrorIs(t, replica.Get(ctx, "after").Err(), redis.Nil)
 }

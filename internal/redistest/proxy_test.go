@@ -15,8 +15,6 @@ import (
 	"example.com/redislock/internal/resp"
 )
 
-var named = resp.Named
-
 // noRetries makes a client return the first error.
 func noRetries(o *redis.Options) { o.MaxRetries = -1 }
 
@@ -33,16 +31,16 @@ func TestProxyForwardsConcurrentTraffic(t *testing.T) {
 	_, p, direct := startProxy(t)
 	news := p.Client(t).Subscribe(ctx, "news")
 	defer news.Close()
-	_, err := news.Receive(ctx) // it has subscribed
+	_, err := news.Receive(ctx) // wait for the confirmation
 	require.NoError(t, err)
 
-	const clients, each = 4, 300
+	const clients, commandsEach = 4, 300
 	var wg sync.WaitGroup
 	for range clients {
 		c := p.Client(t)
 		wg.Go(func() {
 			_, err := c.Pipelined(ctx, func(pipe redis.Pipeliner) error {
-				for range each {
+				for range commandsEach {
 					pipe.Incr(ctx, "n")
 				}
 				return nil
@@ -55,7 +53,7 @@ func TestProxyForwardsConcurrentTraffic(t *testing.T) {
 	wg.Wait()
 	n, err := direct.Get(ctx, "n").Int()
 	require.NoError(t, err)
-	require.Equal(t, clients*each, n)
+	require.Equal(t, clients*commandsEach, n)
 	require.Len(t, p.Requests(), n)
 
 	require.EqualValues(t, 1, direct.Publish(ctx, "news", "done").Val())
@@ -72,25 +70,26 @@ func TestRequests(t *testing.T) {
 	require.NoError(t, c.Ping(ctx).Err())
 	require.Empty(t, p.Requests())
 	require.NoError(t, c.Set(ctx, "k", "v", 0).Err())
-	require.NoError(t, c.Eval(ctx, "-- release: if it is mine\nreturn 1", []string{"k"}).Err())
+	require.NoError(t, c.Eval(ctx, "-- release: delete the key\nreturn 1", []string{"k"}).Err())
 	require.Equal(t, []string{"SET", "release"}, p.Requests())
 }
 
 // A command whose reply is lost was executed; a lost request was not. Earlier commands on the
 // connection get their replies, and later ones never arrive.
-func TestLosses(t *testing.T) {
+func TestLossInAPipeline(t *testing.T) {
 	for name, test := range map[string]struct {
 		lose     func(*Proxy, resp.Match, int)
 		executed int64
 	}{
-		"reply":   {(*Proxy).LoseReply, 1},
-		"request": {(*Proxy).LoseRequest, 0},
+		"reply":   {lose: (*Proxy).LoseReply, executed: 1},
+		"request": {lose: (*Proxy).LoseRequest, executed: 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
 			_, p, direct := startProxy(t)
-			test.lose(p, named("INCR"), 1)
-			raw, err := net.Dial("tcp", p.Addr()) // go-redis gives an error to all commands of a pipeline
+			test.lose(p, resp.Named("INCR"), 1)
+			// Use a raw connection, because go-redis would fail every command of the pipeline.
+			raw, err := net.Dial("tcp", p.Addr())
 			require.NoError(t, err)
 			defer raw.Close()
 			_, err = io.WriteString(raw, proto.Strings("SET", "before", "1")+
@@ -113,13 +112,13 @@ func TestDeliverLate(t *testing.T) {
 	ctx := t.Context()
 	_, p, direct := startProxy(t)
 	for _, disconnects := range []bool{false, true} {
-		late := p.DeliverLate(named("INCR"))
+		late := p.DeliverLate(resp.Named("INCR"))
 		c := p.Client(t, noRetries)
 		before := direct.Get(ctx, "n").Val()
 		got := async(func() error { return c.Incr(ctx, "n").Err() })
-		require.Eventually(t, late.Caught, waitTimeout, pollInterval)
+		eventually(t, late.Caught)
 		if disconnects {
-			require.NoError(t, c.Close()) // a timeout closes the connection just like that
+			require.NoError(t, c.Close()) // as go-redis does after a timeout
 			require.Error(t, <-got)
 		}
 		require.Equal(t, before, direct.Get(ctx, "n").Val())
@@ -127,19 +126,19 @@ func TestDeliverLate(t *testing.T) {
 		require.NotEqual(t, before, direct.Get(ctx, "n").Val(), "executed when Deliver returns")
 		if !disconnects {
 			require.NoError(t, <-got)
-			require.NoError(t, c.Incr(ctx, "n").Err(), "only the next request was meant")
+			require.NoError(t, c.Incr(ctx, "n").Err(), "the fault applies only once")
 		}
 	}
 }
 
-// A delay comes on top of other faults, and doesn't keep the proxy from ending.
+// A delay comes on top of other faults, and does not block the proxy's shutdown.
 func TestDelay(t *testing.T) {
 	ctx := t.Context()
 	_, p, direct := startProxy(t)
 	c := p.Client(t, noRetries)
 	const d = 30 * time.Millisecond
 	p.Delay(d)
-	p.LoseReply(named("SET"), 1)
+	p.LoseReply(resp.Named("SET"), 1)
 	start := time.Now()
 	require.ErrorIs(t, c.Set(ctx, "k", "v", 0).Err(), io.EOF)
 	require.NoError(t, c.Get(ctx, "k").Err())
@@ -147,7 +146,7 @@ func TestDelay(t *testing.T) {
 
 	p.Delay(time.Hour)
 	async(func() error { return c.Set(ctx, "k", "w", 0).Err() })
-	require.Eventually(t, func() bool { return direct.Get(ctx, "k").Val() == "w" }, waitTimeout, pollInterval)
+	eventually(t, func() bool { return direct.Get(ctx, "k").Val() == "w" })
 }
 
 // Partition fails commands immediately until Heal. A request already in flight still arrives.
@@ -155,9 +154,9 @@ func TestPartitionAndHeal(t *testing.T) {
 	ctx := t.Context()
 	_, p, direct := startProxy(t)
 	c := p.Client(t, noRetries)
-	late := p.DeliverLate(named("SET"))
+	late := p.DeliverLate(resp.Named("SET"))
 	got := async(func() error { return c.Set(ctx, "k", "late", 0).Err() })
-	require.Eventually(t, late.Caught, waitTimeout, pollInterval)
+	eventually(t, late.Caught)
 
 	p.Partition()
 	require.ErrorIs(t, <-got, io.EOF)
@@ -198,9 +197,9 @@ func TestFaultsSkipTheHandshake(t *testing.T) {
 func TestFaultsApplyInOrder(t *testing.T) {
 	ctx := t.Context()
 	_, p, direct := startProxy(t)
-	p.LoseRequest(named("INCR"), 2)
-	p.LoseReply(named("INCR"), 1)
-	p.LoseRequest(named("INCR"), 1)
+	p.LoseRequest(resp.Named("INCR"), 2)
+	p.LoseReply(resp.Named("INCR"), 1)
+	p.LoseRequest(resp.Named("INCR"), 1)
 	var executed []string
 	for range 4 {
 		require.ErrorIs(t, p.Client(t, noRetries).Incr(ctx, "n").Err(), io.EOF)
@@ -237,10 +236,4 @@ func TestMove(t *testing.T) {
 	p.Move(Start(t).Addr())
 	require.Equal(t, "v", before.Get(ctx, "k").Val())
 	require.ErrorIs(t, after.Get(ctx, "k").Err(), redis.Nil)
-}
-
-func async(f func() error) <-chan error {
-	got := make(chan error, 1)
-	go func() { got <- f() }()
-	return got
 }

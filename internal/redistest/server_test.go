@@ -17,24 +17,40 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
+
+	"example.com/redislock/internal/resp"
 )
+
+// persistent are the args of a server that saves every write before it replies.
+var persistent = []string{"--appendonly", "yes", "--appendfsync", "always"}
 
 // A restarted server keeps its address, and keeps its data only with persistence.
 func TestRestart(t *testing.T) {
-	ctx := t.Context()
-	for kept, args := range map[string][]string{"": nil, "v": {"--appendonly", "yes", "--appendfsync", "always"}} {
-		s := Start(t, args...)
-		addr, first, c := s.Addr(), s.pid(), s.Client(t)
-		require.NoError(t, c.Set(ctx, "k", "v", 0).Err())
-		s.Restart()
-		require.False(t, alive(first))
-		require.Equal(t, addr, s.Addr())
-		require.Equal(t, kept, c.Get(ctx, "k").Val())
+	for _, tc := range []struct {
+		name      string
+		args      []string
+		wantValue string
+	}{
+		{name: "without persistence", wantValue: ""},
+		{name: "with persistence", args: persistent, wantValue: "v"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			ctx := t.Context()
+			s := Start(t, tc.args...)
+			oldAddr, oldPID := s.Addr(), s.pid()
+			c := s.Client(t)
+			require.NoError(t, c.Set(ctx, "k", "v", 0).Err())
+
+			s.Restart()
+			require.False(t, alive(oldPID))
+			require.Equal(t, oldAddr, s.Addr())
+			require.Equal(t, tc.wantValue, c.Get(ctx, "k").Val())
+		})
 	}
 }
 
 // A paused server executes buffered commands only after Resume.
-func TestHangLetsNoCommandThrough(t *testing.T) {
+func TestHangDefersCommandsUntilResume(t *testing.T) {
 	ctx := t.Context()
 	s := Start(t)
 	c := s.Client(t)
@@ -61,9 +77,9 @@ func TestHangLetsNoCommandThrough(t *testing.T) {
 }
 
 // Commands sent to a paused server are lost if it is killed.
-func TestCrashOfAHungServerExecutesNothingMore(t *testing.T) {
+func TestCrashDiscardsDeferredCommands(t *testing.T) {
 	ctx := t.Context()
-	s := Start(t, "--appendonly", "yes", "--appendfsync", "always")
+	s := Start(t, persistent...)
 	s.Hang()
 	raw, err := net.Dial("tcp", s.Addr())
 	require.NoError(t, err)
@@ -114,15 +130,16 @@ func TestNoServerProgram(t *testing.T) {
 	require.False(t, ok)
 
 	t.Setenv("REDISLOCK_REQUIRE_REDIS", "")
-	require.Equal(t, "skip: no redis-server: apt-get install redis-server, or brew install redis", startOutcome(t))
+	const want = "skip: no redis-server: apt-get install redis-server, or brew install redis"
+	require.Equal(t, want, startOutcome(t))
 
 	t.Setenv("REDISLOCK_REQUIRE_REDIS", "1")
 	require.Contains(t, startOutcome(t), "fatal: REDISLOCK_REQUIRE_REDIS=1")
 }
 
-// No process, no folder and no goroutine outlives its test.
+// No process, directory or goroutine outlives its test.
 func TestNothingLeaks(t *testing.T) {
-	serverProgram(t) // skips, or fails
+	serverProgram(t) // skips or fails the test if redis-server is missing
 	before := goleak.IgnoreCurrent()
 	var pids []int
 	var dir string
@@ -131,10 +148,10 @@ func TestNothingLeaks(t *testing.T) {
 		dir = s.dir
 		p := NewProxy(t, s.Addr())
 		require.NoError(t, p.Client(t).Set(t.Context(), "k", "v", 0).Err())
-		late := p.DeliverLate(named("SET"))
+		late := p.DeliverLate(resp.Named("SET"))
 		c := p.Client(t, noRetries)
 		go c.Set(context.Background(), "k", "held", 0)
-		require.Eventually(t, late.Caught, waitTimeout, pollInterval)
+		eventually(t, late.Caught)
 		pids = append(pids, s.pid())
 		s.Restart()
 		pids = append(pids, s.pid())
@@ -147,7 +164,8 @@ func TestNothingLeaks(t *testing.T) {
 	goleak.VerifyNone(t, before)
 }
 
-// The panic comes from a goroutine, so no clean-up runs. Only the kernel is left to end the server.
+// The test runs itself in a child process, which starts a server and panics on another goroutine.
+// No cleanup runs then, so only the kernel can kill the server.
 func TestServerDiesWithTheTestBinary(t *testing.T) {
 	if os.Getenv("REDISTEST_PANIC") == "1" {
 		s := Start(t)
@@ -156,9 +174,9 @@ func TestServerDiesWithTheTestBinary(t *testing.T) {
 		select {}
 	}
 	if runtime.GOOS != "linux" {
-		t.Skip("only Linux ends a process with its parent")
+		t.Skip("only Linux kills a process when its parent dies")
 	}
-	serverProgram(t) // skips, or fails
+	serverProgram(t) // skips or fails the test if redis-server is missing
 	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 	// The child cannot remove its temporary files, so it puts them in this test's directory.
 	cmd.Env = append(os.Environ(), "REDISTEST_PANIC=1", "TMPDIR="+t.TempDir())
@@ -169,7 +187,7 @@ func TestServerDiesWithTheTestBinary(t *testing.T) {
 	line, _, _ := strings.Cut(rest, "\n")
 	pid, err := strconv.Atoi(line)
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return !alive(pid) }, waitTimeout, pollInterval)
+	eventually(t, func() bool { return !alive(pid) })
 }
 
 // startOutcome returns the message with which Start skips or fails a test.
@@ -182,19 +200,6 @@ func startOutcome(t *testing.T) string {
 	}()
 	<-done
 	return r.text
-}
-
-// recorder is a testing.TB that records a Skip or a Fatal.
-type recorder struct {
-	testing.TB
-	text string
-}
-
-func (r *recorder) Skip(args ...any)  { r.end("skip: ", args) }
-func (r *recorder) Fatal(args ...any) { r.end("fatal: ", args) }
-func (r *recorder) end(how string, args []any) {
-	r.text = how + fmt.Sprint(args...)
-	runtime.Goexit()
 }
 
 // alive reports whether a process is running. A zombie is not.

@@ -61,21 +61,24 @@ func TestName(t *testing.T) {
 	}
 }
 
-// Each name belongs to exactly one matcher, and Any excludes only connection setup.
+// Each request belongs to exactly one matcher, and Any excludes only connection setup.
 func TestMatches(t *testing.T) {
-	matchers := []Match{Acquires, Releases, Extends, Setup}
-	for i, names := range [][]string{
-		{"SETNX", "SET", "acquire"},
-		{"DEL", "DELEX", "release"},
-		{"EXPIRE", "PEXPIRE", "extend"},
-		{"HELLO", "PING"},
-	} {
-		for _, name := range names {
-			for j, matches := range matchers {
-				got := matches([]string{"EVAL", "-- " + name}) || matches([]string{name})
-				require.Equal(t, i == j, got, name)
+	matchers := map[string]Match{
+		"Acquires": Acquires, "Releases": Releases, "Extends": Extends, "Setup": Setup,
+	}
+	script := func(name string) []string { return []string{"EVAL", "-- " + name} }
+	requestsByMatcher := map[string][][]string{
+		"Acquires": {{"SETNX"}, {"SET"}, script("acquire")},
+		"Releases": {{"DEL"}, {"DELEX"}, script("release")},
+		"Extends":  {{"EXPIRE"}, {"PEXPIRE"}, script("extend")},
+		"Setup":    {{"HELLO"}, {"PING"}},
+	}
+	for want, requests := range requestsByMatcher {
+		for _, args := range requests {
+			for name, match := range matchers {
+				require.Equal(t, name == want, match(args), "%s(%q)", name, args)
 			}
-			require.Equal(t, i < 3, Any([]string{name}), name)
+			require.Equal(t, want != "Setup", Any(args), "Any(%q)", args)
 		}
 	}
 }
