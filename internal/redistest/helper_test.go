@@ -36,3 +36,7 @@ func (r *recorder) Fatal(args ...any) {
 	r.text = "fatal: " + fmt.Sprint(args...)
 	runtime.Goexit()
 }
+
+func (r *recorder) Errorf(format string, args ...any) {
+	r.text = "error: " + fmt.Sprintf(format, args...)
+}

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -107,6 +108,45 @@ func TestLossInAPipeline(t *testing.T) {
 	}
 }
 
+// By default, go-redis retries after a lost reply, and SETNX then finds the key that it has set.
+func TestLoseReplyWithClientRetries(t *testing.T) {
+	ctx := t.Context()
+	_, p, direct := startProxy(t)
+	p.LoseReply(resp.Named("SET"), 2)
+
+	created, err := p.Client(t).SetNX(ctx, "k", "v", time.Minute).Result()
+	require.NoError(t, err)
+	require.False(t, created)
+	require.Equal(t, "v", direct.Get(ctx, "k").Val())
+	require.Equal(t, []string{"SET", "SET", "SET"}, p.Requests(), "the third reply arrives")
+}
+
+// The proxy sees each command of a transaction, which commits even if the reply to EXEC is lost.
+func TestLoseReplyOfATransaction(t *testing.T) {
+	ctx := t.Context()
+	_, p, direct := startProxy(t)
+	p.LoseReply(resp.Named("EXEC"), 1)
+
+	_, err := p.Client(t, noRetries).TxPipelined(ctx, func(pipe redis.Pipeliner) error {
+		return pipe.Set(ctx, "k", "v", 0).Err()
+	})
+	require.ErrorIs(t, err, io.EOF)
+	require.Equal(t, "v", direct.Get(ctx, "k").Val())
+	require.Equal(t, []string{"MULTI", "SET", "EXEC"}, p.Requests())
+}
+
+func TestFaultsCanMatchAnyArgument(t *testing.T) {
+	ctx := t.Context()
+	_, p, direct := startProxy(t)
+	p.LoseRequest(func(args []string) bool { return slices.Contains(args, "k2") }, 1)
+
+	c := p.Client(t, noRetries)
+	require.NoError(t, c.Set(ctx, "k1", "v", 0).Err())
+	require.ErrorIs(t, c.Set(ctx, "k2", "v", 0).Err(), io.EOF)
+	require.Equal(t, []string{"k1"}, direct.Keys(ctx, "*").Val())
+	require.Equal(t, []string{"SET", "SET"}, p.Requests(), "a lost request is listed too")
+}
+
 // A late request arrives when it is delivered, whether its client still waits or has left.
 func TestDeliverLate(t *testing.T) {
 	ctx := t.Context()
@@ -131,6 +171,50 @@ func TestDeliverLate(t *testing.T) {
 	}
 }
 
+// A test must not pass if the late request that it depends on was never executed.
+func TestDeliverFailsTheTestWithoutAReply(t *testing.T) {
+	requireDeliverFails := func(t *testing.T, late *Late) {
+		t.Helper()
+		r := &recorder{TB: t}
+		late.t = r
+		late.timeout = 100 * time.Millisecond
+		late.Deliver()
+		require.Equal(t, "error: redistest: no late request was answered within 100ms", r.text)
+	}
+
+	t.Run("no request matches", func(t *testing.T) {
+		_, p, _ := startProxy(t)
+		requireDeliverFails(t, p.DeliverLate(resp.Named("SET")))
+	})
+	t.Run("the server has crashed", func(t *testing.T) {
+		s, p, _ := startProxy(t)
+		late := p.DeliverLate(resp.Named("SET"))
+		c := p.Client(t, noRetries)
+		got := async(func() error { return c.Set(t.Context(), "k", "v", 0).Err() })
+		eventually(t, late.Caught)
+		s.Crash()
+		require.ErrorIs(t, <-got, io.EOF)
+		requireDeliverFails(t, late)
+	})
+}
+
+// When a hung server resumes, it executes what the proxy forwarded, even if the client has left.
+func TestHungServerBehindTheProxy(t *testing.T) {
+	ctx := t.Context()
+	s, p, direct := startProxy(t)
+	c := p.Client(t, noRetries)
+	require.NoError(t, c.Ping(ctx).Err()) // complete the handshake
+
+	s.Hang()
+	got := async(func() error { return c.Set(ctx, "k", "late", 0).Err() })
+	eventually(t, func() bool { return len(p.Requests()) == 1 })
+	require.NoError(t, c.Close())
+	require.Error(t, <-got)
+
+	s.Resume()
+	eventually(t, func() bool { return direct.Get(ctx, "k").Val() == "late" })
+}
+
 // A delay comes on top of other faults, and does not block the proxy's shutdown.
 func TestDelay(t *testing.T) {
 	ctx := t.Context()
@@ -143,6 +227,12 @@ func TestDelay(t *testing.T) {
 	require.ErrorIs(t, c.Set(ctx, "k", "v", 0).Err(), io.EOF)
 	require.NoError(t, c.Get(ctx, "k").Err())
 	require.GreaterOrEqual(t, time.Since(start), 2*d)
+
+	p.Refuse("OOM command not allowed")
+	start = time.Now()
+	require.EqualError(t, c.Del(ctx, "k").Err(), "OOM command not allowed")
+	require.GreaterOrEqual(t, time.Since(start), d)
+	p.Accept()
 
 	p.Delay(time.Hour)
 	async(func() error { return c.Set(ctx, "k", "w", 0).Err() })
@@ -190,7 +280,9 @@ func TestFaultsSkipTheHandshake(t *testing.T) {
 	p.LoseReply(everything, 1)
 	p.Refuse("ERR no")
 	p.Delay(time.Hour)
+	late := p.DeliverLate(everything)
 	require.NoError(t, p.Client(t, noRetries).Ping(t.Context()).Err())
+	require.False(t, late.Caught())
 }
 
 // Faults apply in the order in which they were added, across connections.

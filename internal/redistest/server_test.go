@@ -49,6 +49,21 @@ func TestRestart(t *testing.T) {
 	}
 }
 
+func TestCrashClosesThePort(t *testing.T) {
+	s := Start(t)
+	s.Crash()
+	require.False(t, alive(s.pid()))
+	_, err := net.Dial("tcp", s.Addr())
+	require.Error(t, err)
+}
+
+func TestServersShareNoData(t *testing.T) {
+	ctx := t.Context()
+	a, b := Start(t), Start(t)
+	require.NoError(t, a.Client(t).Set(ctx, "k", "v", 0).Err())
+	require.ErrorIs(t, b.Client(t).Get(ctx, "k").Err(), redis.Nil)
+}
+
 // A paused server executes buffered commands only after Resume.
 func TestHangDefersCommandsUntilResume(t *testing.T) {
 	ctx := t.Context()
