@@ -16,15 +16,18 @@ import (
 
 // ReadRequest reads one request and returns its arguments and its encoding. The error is io.EOF if
 // the request is incomplete.
+//
+// A request is an array of bulk strings. GET key is "*2\r\n$3\r\nGET\r\n$3\r\nkey\r\n".
 func ReadRequest(r *bufio.Reader) (args []string, raw string, err error) {
 	if raw, err = proto.Read(r); err != nil {
 		return nil, "", err
 	}
 	_, rest, _ := strings.Cut(raw, "\r\n") // Skip the array header.
 	for rest != "" {
-		length, data, _ := strings.Cut(rest, "\r\n")
-		n, err := strconv.Atoi(strings.TrimPrefix(length, "$"))
-		if err != nil || n < 0 || n > len(data) {
+		header, data, _ := strings.Cut(rest, "\r\n")
+		length, isBulkString := strings.CutPrefix(header, "$")
+		n, err := strconv.Atoi(length)
+		if !isBulkString || err != nil || n < 0 || n > len(data)-len("\r\n") {
 			return nil, "", errors.New("resp: not an array of bulk strings: " + raw)
 		}
 		args = append(args, data[:n])
