@@ -19,7 +19,7 @@ type act struct {
 	ttl          time.Duration
 	sentinel     bool // the first node is a primary with a replica, managed by Sentinel
 	needsRedis   bool // embedded servers cannot simulate the fault
-	needsSignals bool // a worker is paused with SIGSTOP
+	needsSIGSTOP bool // a worker is paused with SIGSTOP
 	firstWorker  role
 	inject       func(context.Context, *sale) error
 
@@ -47,20 +47,20 @@ var acts = []act{
 		ttl:         longTTL,
 		sentinel:    true,
 		needsRedis:  true,
-		firstWorker: workUntilSignal,
+		firstWorker: workUntilGoAhead,
 		inject:      failOver,
 		oversells:   []string{"01", "02", "03", "04", "05"},
 	},
 	{
 		id: "3", name: "restarts", title: "up to two nodes crash and restart with their data",
 		ttl:         mediumTTL,
-		firstWorker: workUntilSignal,
+		firstWorker: workUntilGoAhead,
 		inject:      restartNodes,
 	},
 	{
 		id: "4", name: "paused holder", title: "the holder pauses past its TTL, then writes",
 		ttl:          shortTTL,
-		needsSignals: true,
+		needsSIGSTOP: true,
 		firstWorker:  waitBeforeWrite,
 		inject:       pauseHolder,
 		oversells:    []string{"01", "02", "03", "04", "05", "06"},
@@ -70,7 +70,7 @@ var acts = []act{
 		id: "5", name: "hung Redis", title: "one Redis node hangs for twice the TTL",
 		ttl:         shortTTL,
 		needsRedis:  true,
-		firstWorker: workUntilSignal,
+		firstWorker: workUntilGoAhead,
 		inject:      hangRedis,
 		oversells:   []string{"01", "02", "03"},
 		aborts:      []string{"04", "05"},
@@ -90,7 +90,7 @@ func (a act) missingRequirement(embedded bool) string {
 	switch {
 	case a.needsRedis && embedded:
 		return "redis-server"
-	case a.needsSignals && !redistest.CanHang:
+	case a.needsSIGSTOP && !redistest.CanHang:
 		return "SIGSTOP"
 	default:
 		return ""
@@ -111,7 +111,7 @@ func (a act) expects(l lock, stats saleStats) bool {
 }
 
 func noFault(_ context.Context, s *sale) error {
-	return signalAll(s.pool.workers)
+	return sendGoAheadToAll(s.pool.workers)
 }
 
 // failOver promotes a replica that never received the holder's key.
@@ -158,7 +158,7 @@ func restartNodes(ctx context.Context, s *sale) error {
 	for _, n := range down {
 		n.Crash()
 	}
-	if err := s.holder().signal(); err != nil {
+	if err := s.holder().sendGoAhead(); err != nil {
 		return err
 	}
 	if err := sleep(ctx, s.outage); err != nil {
@@ -181,7 +181,7 @@ func pauseHolder(ctx context.Context, s *sale) error {
 		return err
 	}
 	s.holder().Resume()
-	return s.holder().signal()
+	return s.holder().sendGoAhead()
 }
 
 // hangRedis stops one server. When it resumes, it executes the commands that have queued up.

@@ -36,7 +36,7 @@ func newWorkerPool(scope *redistest.Scope, metrics *metricsStore) *workerPool {
 }
 
 // start launches n workers and waits until all are ready. On a loaded machine that can take longer
-// than a lease, so no worker begins to sell until it is signalled.
+// than a lease, so no worker begins to sell until it gets a go-ahead.
 func (p *workerPool) start(ctx context.Context, n int, config workerConfig, first role) error {
 	for id := range n {
 		config.ID = id
@@ -154,8 +154,8 @@ type workerProcess struct {
 	stdin io.Writer
 }
 
-// signal tells the worker to start selling, or to continue if it is waiting.
-func (w *workerProcess) signal() error {
+// sendGoAhead tells the worker to start selling, or to continue if it is waiting.
+func (w *workerProcess) sendGoAhead() error {
 	_, err := io.WriteString(w.stdin, "go\n")
 	if errors.Is(err, os.ErrClosed) || errors.Is(err, syscall.EPIPE) {
 		return nil // a worker that lost its lease stops waiting, and may have finished by now
@@ -163,9 +163,9 @@ func (w *workerProcess) signal() error {
 	return err
 }
 
-func signalAll(workers []*workerProcess) error {
+func sendGoAheadToAll(workers []*workerProcess) error {
 	for _, w := range workers {
-		if err := w.signal(); err != nil {
+		if err := w.sendGoAhead(); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,9 @@ package main
 import "time"
 
 // The demo runs its own executable as each worker. A worker reads its configuration from the
-// environment, receives signals as lines on stdin, and reports events as JSON lines on stdout.
+// environment and reports events as JSON lines on stdout. It waits before it starts selling and,
+// depending on its role, in its first critical section. Each line on stdin is a go-ahead that ends
+// one such wait.
 
 // workerEnv holds a workerConfig in JSON.
 const workerEnv = "FLASH_SALE_WORKER"
@@ -27,9 +29,9 @@ type workerConfig struct {
 type role int
 
 const (
-	sellNormally    role = iota
-	workUntilSignal      // works until it is signalled or loses its lease
-	waitBeforeWrite      // checks its lease, waits for the signal, and then writes regardless
+	sellNormally     role = iota
+	workUntilGoAhead      // works until it gets a go-ahead or loses its lease
+	waitBeforeWrite       // checks its lease, waits for a go-ahead, then writes regardless
 )
 
 type event struct {
@@ -47,7 +49,7 @@ const (
 	eventReady    eventKind = "ready"
 	eventBusy     eventKind = "busy" // found the lock held; rate-limited
 	eventAcquired eventKind = "acquired"
-	eventWaiting  eventKind = "waiting" // for a signal, in the critical section
+	eventWaiting  eventKind = "waiting" // for a go-ahead, in the critical section
 	eventMetrics  eventKind = "metrics"
 
 	// Each critical section ends with one of these.

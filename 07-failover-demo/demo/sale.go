@@ -113,14 +113,14 @@ func (s *sale) holder() *workerProcess { return s.pool.workers[firstWorker] }
 // startContention lets the first worker acquire the lock, and all others find it busy.
 func (s *sale) startContention(ctx context.Context) error {
 	s.log.status("the first worker acquires the lock")
-	if err := s.holder().signal(); err != nil {
+	if err := s.holder().sendGoAhead(); err != nil {
 		return err
 	}
 	holding := func(h history) bool { return h.countBy(firstWorker, eventWaiting) > 0 }
 	if err := s.pool.await(ctx, "the first worker to acquire", holding); err != nil {
 		return err
 	}
-	if err := signalAll(s.pool.workers[firstWorker+1:]); err != nil {
+	if err := sendGoAheadToAll(s.pool.workers[firstWorker+1:]); err != nil {
 		return err
 	}
 	return s.pool.await(ctx, "the other workers to contend", func(h history) bool {
@@ -129,8 +129,8 @@ func (s *sale) startContention(ctx context.Context) error {
 	})
 }
 
-// letHolderFinish signals the holder once the fault's effect is certain, so that the outcome does
-// not depend on timing.
+// letHolderFinish gives the holder its go-ahead once the fault's effect is certain, so that the
+// outcome does not depend on timing.
 func (s *sale) letHolderFinish(ctx context.Context) error {
 	faultEnd := len(s.pool.history())
 	err := s.pool.await(ctx, "the effect of the fault", func(h history) bool {
@@ -143,7 +143,7 @@ func (s *sale) letHolderFinish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.holder().signal()
+	return s.holder().sendGoAhead()
 }
 
 // othersHaveSold reports whether there are enough sales for a stale write to undo.

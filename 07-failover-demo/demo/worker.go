@@ -30,11 +30,11 @@ const (
 // worker is a process that sells items until the stock is gone.
 type worker struct {
 	workerConfig
-	lock    lock
-	locker  *monitor.Locker[locks.Lock]
-	metrics prometheus.Gatherer
-	shop    shop
-	signals <-chan struct{}
+	lock     lock
+	locker   *monitor.Locker[locks.Lock]
+	metrics  prometheus.Gatherer
+	shop     shop
+	goAheads <-chan struct{}
 
 	mu  sync.Mutex // guards out
 	out *json.Encoder
@@ -45,8 +45,8 @@ type worker struct {
 // runWorker is the main function of a worker process.
 func runWorker(config string) error {
 	signal.Ignore(os.Interrupt) // Ctrl-C reaches the whole process group; the parent cleans up
-	ctx, signals := readSignals(os.Stdin)
-	w := &worker{signals: signals, out: json.NewEncoder(os.Stdout)}
+	ctx, goAheads := readGoAheads(os.Stdin)
+	w := &worker{goAheads: goAheads, out: json.NewEncoder(os.Stdout)}
 	if err := json.Unmarshal([]byte(config), &w.workerConfig); err != nil {
 		return err
 	}
@@ -58,23 +58,24 @@ func runWorker(config string) error {
 		defer w.emitMetrics()
 	}
 	w.emit(event{Kind: eventReady})
-	w.awaitSignal(ctx)
+	w.awaitGoAhead(ctx)
 	w.sellAll(ctx)
 	return nil
 }
 
-// readSignals delivers a signal per line. The context is cancelled when the parent exits.
-func readSignals(stdin io.Reader) (context.Context, <-chan struct{}) {
+// readGoAheads delivers one go-ahead per line of stdin. The context is cancelled when the parent
+// exits.
+func readGoAheads(stdin io.Reader) (context.Context, <-chan struct{}) {
 	ctx, cancel := context.WithCancel(context.Background())
-	signals := make(chan struct{}, 2) // start and continue
+	goAheads := make(chan struct{}, 2) // one to start, and one to continue
 	go func() {
 		defer cancel()
 		lines := bufio.NewScanner(stdin)
 		for lines.Scan() {
-			signals <- struct{}{}
+			goAheads <- struct{}{}
 		}
 	}()
-	return ctx, signals
+	return ctx, goAheads
 }
 
 func (w *worker) connect(ctx context.Context) error {
@@ -170,9 +171,9 @@ func (w *worker) sellOne(ctx context.Context, held locks.Lock, role role) eventK
 	if stock <= 0 {
 		return eventSoldOut
 	}
-	if role == workUntilSignal {
+	if role == workUntilGoAhead {
 		w.emit(event{Kind: eventWaiting})
-		w.awaitSignal(leaseCtx)
+		w.awaitGoAhead(leaseCtx)
 	} else {
 		time.Sleep(workTime)
 	}
@@ -181,7 +182,7 @@ func (w *worker) sellOne(ctx context.Context, held locks.Lock, role role) eventK
 	}
 	if role == waitBeforeWrite {
 		w.emit(event{Kind: eventWaiting})
-		w.awaitSignal(ctx)
+		w.awaitGoAhead(ctx)
 	}
 	if err := w.shop.Write(ctx, stock-1, token); err != nil {
 		return shopErrorEvent(err)
@@ -207,9 +208,9 @@ func (w *worker) release(ctx context.Context, held locks.Lock) {
 	}
 }
 
-func (w *worker) awaitSignal(ctx context.Context) {
+func (w *worker) awaitGoAhead(ctx context.Context) {
 	select {
-	case <-w.signals:
+	case <-w.goAheads:
 	case <-ctx.Done():
 	}
 }
