@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"maps"
 	"net"
 	"net/http"
@@ -17,57 +16,6 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 )
-
-const metricsInterval = 200 * time.Millisecond
-
-// pushMetrics sends metrics to the parent, because a paused worker could not answer a scrape.
-func (w *worker) pushMetrics(ctx context.Context) {
-	for sleep(ctx, metricsInterval) == nil {
-		w.emitMetrics()
-	}
-}
-
-func (w *worker) emitMetrics() {
-	w.metricsMu.Lock()
-	defer w.metricsMu.Unlock()
-	if text, err := encodeMetrics(w.metrics); err == nil {
-		w.emit(event{Kind: eventMetrics, Metrics: text})
-	}
-}
-
-func encodeMetrics(source prometheus.Gatherer) (string, error) {
-	families, err := source.Gather()
-	if err != nil {
-		return "", err
-	}
-	var text strings.Builder
-	for _, family := range families {
-		if _, err := expfmt.MetricFamilyToText(&text, family); err != nil {
-			return "", err
-		}
-	}
-	return text.String(), nil
-}
-
-// decodeMetrics parses the text format and adds labels to every series.
-func decodeMetrics(text string, labels prometheus.Labels) ([]*dto.MetricFamily, error) {
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(strings.NewReader(text))
-	if err != nil {
-		return nil, err
-	}
-	for _, family := range families {
-		for _, metric := range family.Metric {
-			for name, value := range labels {
-				metric.Label = append(metric.Label, &dto.LabelPair{Name: &name, Value: &value})
-			}
-			slices.SortFunc(metric.Label, func(a, b *dto.LabelPair) int {
-				return strings.Compare(a.GetName(), b.GetName())
-			})
-		}
-	}
-	return slices.Collect(maps.Values(families)), nil
-}
 
 // metricsStore keeps the latest metrics of each worker in the current sale.
 type metricsStore struct {
@@ -119,4 +67,24 @@ func (s *metricsStore) serve(addr string) (url string, stop func(), err error) {
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
 	go func() { _ = server.Serve(listener) }()
 	return "http://" + listener.Addr().String() + "/metrics", func() { _ = server.Close() }, nil
+}
+
+// decodeMetrics parses the text format and adds labels to every series.
+func decodeMetrics(text string, labels prometheus.Labels) ([]*dto.MetricFamily, error) {
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(strings.NewReader(text))
+	if err != nil {
+		return nil, err
+	}
+	for _, family := range families {
+		for _, metric := range family.Metric {
+			for name, value := range labels {
+				metric.Label = append(metric.Label, &dto.LabelPair{Name: &name, Value: &value})
+			}
+			slices.SortFunc(metric.Label, func(a, b *dto.LabelPair) int {
+				return strings.Compare(a.GetName(), b.GetName())
+			})
+		}
+	}
+	return slices.Collect(maps.Values(families)), nil
 }

@@ -3,28 +3,12 @@ package main
 import (
 	"encoding/json"
 	"flag"
-	"fmt"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/alicebob/miniredis/v2"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"example.com/redislock/internal/redistest"
 )
-
-// narrowTerminal discards output, and fails the test if a line exceeds 80 columns.
-type narrowTerminal struct{ t *testing.T }
-
-func (n narrowTerminal) Write(p []byte) (int, error) {
-	text := strings.NewReplacer(eraseLine, "\n", "\t", "        ").Replace(string(p))
-	for line := range strings.SplitSeq(text, "\n") {
-		assert.LessOrEqual(n.t, len(line), 80, line)
-	}
-	return len(p), nil
-}
 
 func TestOutputFitsATerminal(t *testing.T) {
 	log := &console{out: narrowTerminal{t}}
@@ -47,18 +31,6 @@ func TestOutputFitsATerminal(t *testing.T) {
 
 	_, err := parseFlags([]string{"-help"}, narrowTerminal{t})
 	require.ErrorIs(t, err, flag.ErrHelp)
-}
-
-func TestFlagErrorsDoNotEchoPasswords(t *testing.T) {
-	url := "redis://:" + redistest.Password + "@" + miniredis.RunT(t).Addr()
-	for _, args := range [][]string{
-		{url}, {"-addr", url}, {"-quick=" + url}, {"-lock", url}, {"-act", url}, {"-" + url},
-	} {
-		_, err := parseFlags(args, narrowTerminal{t})
-		require.Error(t, err)
-		assert.False(t, strings.Contains(err.Error(), redistest.SecretMarker), "password echoed")
-		fmt.Fprintln(narrowTerminal{t}, "demo:", err)
-	}
 }
 
 func TestJSONFormatIsStable(t *testing.T) {
