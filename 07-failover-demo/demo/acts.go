@@ -10,13 +10,15 @@ import (
 
 // act is a fault that is injected into a sale, and its documented effect on each lock.
 type act struct {
-	id, name, title string
+	id    string // selects the act with -act
+	name  string // labels its row in the summary
+	title string // heads its table
 
 	ttl          time.Duration
 	sentinel     bool // the first node is a primary with a replica, managed by Sentinel
 	needsRedis   bool // embedded servers cannot simulate the fault
 	needsSIGSTOP bool // a worker is paused with SIGSTOP
-	firstWorker  role
+	firstRole    role // of the worker that holds the lock when the fault is injected
 	inject       func(context.Context, *sale) error
 
 	// The expected outcomes, as chapter numbers.
@@ -31,45 +33,64 @@ const (
 	shortTTL  = 1500 * time.Millisecond
 )
 
+// The IDs of the acts that run a sale. The other two are in waitact.go and queueact.go.
+const (
+	actNoFault      = "1"
+	actFailover     = "2"
+	actRestarts     = "3"
+	actPausedHolder = "4"
+	actHungRedis    = "5"
+)
+
 var acts = []act{
 	{
-		id: "1", name: "no fault", title: "no fault",
+		id:        actNoFault,
+		name:      "no fault",
+		title:     "no fault",
 		ttl:       longTTL,
 		inject:    noFault,
 		oversells: []string{"00"},
 	},
 	{
-		id: "2", name: "failover", title: "the primary crashes; Sentinel promotes a stale replica",
-		ttl:         longTTL,
-		sentinel:    true,
-		needsRedis:  true,
-		firstWorker: workUntilGoAhead,
-		inject:      failOver,
-		oversells:   []string{"01", "02", "03", "04", "05"},
+		id:         actFailover,
+		name:       "failover",
+		title:      "the primary crashes; Sentinel promotes a stale replica",
+		ttl:        longTTL,
+		sentinel:   true,
+		needsRedis: true,
+		firstRole:  workUntilGoAhead,
+		inject:     failOver,
+		oversells:  []string{"01", "02", "03", "04", "05"},
 	},
 	{
-		id: "3", name: "restarts", title: "up to two nodes crash and restart with their data",
-		ttl:         mediumTTL,
-		firstWorker: workUntilGoAhead,
-		inject:      restartNodes,
+		id:        actRestarts,
+		name:      "restarts",
+		title:     "up to two nodes crash and restart with their data",
+		ttl:       mediumTTL,
+		firstRole: workUntilGoAhead,
+		inject:    restartNodes,
 	},
 	{
-		id: "4", name: "paused holder", title: "the holder pauses past its TTL, then writes",
+		id:           actPausedHolder,
+		name:         "paused holder",
+		title:        "the holder pauses past its TTL, then writes",
 		ttl:          shortTTL,
 		needsSIGSTOP: true,
-		firstWorker:  waitBeforeWrite,
+		firstRole:    waitBeforeWrite,
 		inject:       pauseHolder,
 		oversells:    []string{"01", "02", "03", "04", "05", "06"},
 		fences:       []string{"07"},
 	},
 	{
-		id: "5", name: "hung Redis", title: "one Redis node hangs for twice the TTL",
-		ttl:         shortTTL,
-		needsRedis:  true,
-		firstWorker: workUntilGoAhead,
-		inject:      hangRedis,
-		oversells:   []string{"01", "02", "03"},
-		aborts:      []string{"04", "05"},
+		id:         actHungRedis,
+		name:       "hung Redis",
+		title:      "one Redis node hangs for twice the TTL",
+		ttl:        shortTTL,
+		needsRedis: true,
+		firstRole:  workUntilGoAhead,
+		inject:     hangRedis,
+		oversells:  []string{"01", "02", "03"},
+		aborts:     []string{"04", "05"},
 	},
 }
 
@@ -96,12 +117,15 @@ func (a act) missingRequirement(embedded bool) string {
 // expects reports whether stats is the documented outcome for l. Extra aborts are allowed, because
 // a loaded machine can stall for longer than a lease.
 func (a act) expects(l lock, stats saleStats) bool {
-	if stats.Sold < initialStock || stats.Failed > 0 {
+	wantOversold := slices.Contains(a.oversells, l.Number())
+	wantFenced := slices.Contains(a.fences, l.Number())
+	wantAborted := slices.Contains(a.aborts, l.Number())
+	switch {
+	case stats.Sold < initialStock || stats.Failed > 0:
 		return false
-	}
-	if slices.Contains(a.aborts, l.Number()) && stats.Aborted == 0 {
+	case wantAborted && stats.Aborted == 0:
 		return false
+	default:
+		return wantOversold == (stats.Oversold > 0) && wantFenced == (stats.Fenced > 0)
 	}
-	return slices.Contains(a.oversells, l.Number()) == (stats.Oversold > 0) &&
-		slices.Contains(a.fences, l.Number()) == (stats.Fenced > 0)
 }

@@ -24,6 +24,7 @@ func newConsole(f *os.File) *console {
 	return &console{out: f, isTerminal: term.IsTerminal(f)}
 }
 
+// eraseLine returns the cursor to the first column and clears the line.
 const eraseLine = "\r\x1b[K"
 
 func (c *console) linef(format string, args ...any) {

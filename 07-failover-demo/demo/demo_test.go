@@ -19,7 +19,7 @@ func testAct(t *testing.T, act string, locks ...string) {
 	t.Parallel()
 	for _, lock := range locks {
 		t.Run(lock, func(t *testing.T) {
-			if sim.RaceDetector && (act != "2" || lock != "07") {
+			if sim.RaceDetector && (act != actFailover || lock != "07") {
 				t.Skip("slow under the race detector; TestFailover/07 runs the same code")
 			}
 			t.Parallel()
@@ -29,27 +29,27 @@ func testAct(t *testing.T, act string, locks ...string) {
 }
 
 // Losing an unreplicated key breaks a single-node lock, but not a quorum lock.
-func TestFailover(t *testing.T) { testAct(t, "2", "03", "06", "07") }
+func TestFailover(t *testing.T) { testAct(t, actFailover, "03", "06", "07") }
 
 // A restart with persistence preserves mutual exclusion.
-func TestRestarts(t *testing.T) { testAct(t, "3", "03", "07") }
+func TestRestarts(t *testing.T) { testAct(t, actRestarts, "03", "07") }
 
 // Only a fencing token stops the write of a holder that paused after checking its lease.
-func TestPausedHolder(t *testing.T) { testAct(t, "4", "06", "07") }
+func TestPausedHolder(t *testing.T) { testAct(t, actPausedHolder, "06", "07") }
 
 // Lock 03 expires without telling its holder. Lock 07 renews on its other four nodes.
-func TestHungRedis(t *testing.T) { testAct(t, "5", "03", "07") }
+func TestHungRedis(t *testing.T) { testAct(t, actHungRedis, "03", "07") }
 
 // Local mutexes oversell, which proves that the sale has contention. A Redis lock does not.
 func TestNoFaultOnEmbeddedServers(t *testing.T) {
 	t.Parallel()
-	requireDocumentedOutcome(t, newEmbeddedDemo(t, "1", "00,03"))
+	requireDocumentedOutcome(t, newEmbeddedDemo(t, actNoFault, "00,03"))
 }
 
 // The outcomes are the same when workers take longer to start than a lease lasts.
 func TestSlowStart(t *testing.T) {
 	t.Setenv(startDelayEnv, (shortTTL + time.Second).String())
-	requireDocumentedOutcome(t, newDemo(t, "4,5", "03"))
+	requireDocumentedOutcome(t, newDemo(t, actPausedHolder+","+actHungRedis, "03"))
 }
 
 // WAIT detects a lagging replica only on the connection that wrote, and does not control which
@@ -58,7 +58,7 @@ func TestSlowStart(t *testing.T) {
 func TestWait(t *testing.T) {
 	t.Parallel()
 	d := newDemo(t, "wait", "")
-	d.keepFiles = true
+	d.keepFiles = true     // also test -keep
 	d.log.out = io.Discard // the path can be of any length
 	all, err := d.runWaitAct(t.Context())
 
@@ -88,7 +88,7 @@ func TestActsThatNeedRedisAreSkipped(t *testing.T) {
 }
 
 func TestUndocumentedOutcomeFails(t *testing.T) {
-	d := newEmbeddedDemo(t, "1", "03")
+	d := newEmbeddedDemo(t, actNoFault, "03")
 	d.acts[0].oversells = []string{"03"}
 	require.ErrorContains(t, d.run(t.Context()), "not as documented: act 1 with 03-safe-release")
 	require.Contains(t, d.log.transcript.String(), "NOT AS DOCUMENTED")
@@ -96,13 +96,13 @@ func TestUndocumentedOutcomeFails(t *testing.T) {
 
 // Ctrl-C in the middle of an act leaves no process, goroutine or file behind.
 func TestInterrupt(t *testing.T) {
-	d := newDemo(t, "5", "03")
+	d := newDemo(t, actHungRedis, "03")
 	existing := goleak.IgnoreCurrent()
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	d.log.out = onOutput{"03-safe-release: Redis hangs", cancel}
+	d.log.out = onOutput{text: "03-safe-release: Redis hangs", call: cancel}
 
 	require.ErrorContains(t, d.run(ctx), "interrupted")
 

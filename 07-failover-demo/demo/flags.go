@@ -7,16 +7,15 @@ import (
 	"io"
 	"strings"
 	"time"
-
-	"example.com/redislock/internal/redistest"
 )
 
+// options selects what the demo runs and how it reports.
 type options struct {
 	acts        []act
 	waitAct     bool
 	queueAct    bool
 	locks       []lock
-	workers     int
+	workerCount int
 	outage      time.Duration // how long act 3 keeps its servers down
 	embedded    bool          // use miniredis instead of redis-server
 	json        bool
@@ -28,7 +27,7 @@ type options struct {
 // parseFlags reads the command line. Its errors never quote an argument, in case the user has
 // passed a Redis URL with a password.
 func parseFlags(args []string, help io.Writer) (options, error) {
-	opts := options{workers: 10, outage: 1500 * time.Millisecond}
+	opts := options{workerCount: 10, outage: 1500 * time.Millisecond}
 	flags := flag.NewFlagSet("demo", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	lockNames := flags.String("lock", "", "locks to run, such as 03,06 (default all)")
@@ -53,11 +52,9 @@ func parseFlags(args []string, help io.Writer) (options, error) {
 	}
 
 	if *quick {
-		opts.workers = 4
+		opts.workerCount = 4
 		opts.outage = 500 * time.Millisecond
 	}
-	_, installed := redistest.Available()
-	opts.embedded = !installed
 	if err := opts.selectLocks(*lockNames); err != nil {
 		return options{}, err
 	}

@@ -32,9 +32,10 @@ func TestMain(m *testing.M) {
 }
 
 // newEmbeddedDemo returns a small demo of the given acts and locks that needs no redis-server.
+// The arguments are the values of -act and -lock, so "" selects all.
 func newEmbeddedDemo(t *testing.T, acts, locks string) *demo {
 	d := &demo{
-		options: options{workers: 4, outage: 300 * time.Millisecond, embedded: true},
+		options: options{workerCount: 4, outage: 300 * time.Millisecond, embedded: true},
 		log:     &console{out: narrowTerminal{t}, isTerminal: true},
 	}
 	require.NoError(t, d.selectActs(acts))

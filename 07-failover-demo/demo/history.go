@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 )
@@ -32,16 +33,16 @@ func (h history) countByOthers(kind eventKind) int {
 	return h.count(kind) - h.countBy(firstWorker, kind)
 }
 
-// othersFoundBusy reports whether all workers but the first found the lock busy at least n times.
-func (h history) othersFoundBusy(workers, n int) bool {
-	for id := firstWorker + 1; id < workers; id++ {
-		if h.countBy(id, eventBusy) < n {
-			return false
-		}
+// minBusyOfOthers returns the fewest times that any worker but the first found the lock busy.
+func (h history) minBusyOfOthers(workerCount int) int {
+	fewest := math.MaxInt
+	for id := firstWorker + 1; id < workerCount; id++ {
+		fewest = min(fewest, h.countBy(id, eventBusy))
 	}
-	return true
+	return fewest
 }
 
+// saleStats summarises a sale. Some JSON names differ from the fields', to keep -json stable.
 type saleStats struct {
 	Sold       int           `json:"sold"`
 	Oversold   int           `json:"oversold"`
@@ -69,13 +70,13 @@ func (h history) stats() saleStats {
 // occupancy sweeps over the starts and ends of all critical sections in time order.
 func (h history) occupancy() (maxHolders int, maxIdle time.Duration) {
 	type edge struct {
-		at    int64
-		delta int
+		at    int64 // in Unix nanoseconds
+		delta int   // the change in the number of holders
 	}
 	var edges []edge
 	for _, e := range h {
 		if e.End != 0 {
-			edges = append(edges, edge{e.Start, +1}, edge{e.End, -1})
+			edges = append(edges, edge{at: e.Start, delta: +1}, edge{at: e.End, delta: -1})
 		}
 	}
 	slices.SortFunc(edges, func(a, b edge) int {

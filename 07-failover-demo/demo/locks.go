@@ -41,6 +41,7 @@ func (l lock) nodeCount() int {
 	return l.Nodes
 }
 
+// monitorErrors omits Expired and Stolen if the lock cannot tell them apart.
 func (l lock) monitorErrors() monitor.Errors {
 	errs := monitor.Errors{NotAcquired: l.ErrNotAcquired, NotHeld: l.ErrNotHeld}
 	if l.ErrExpired != l.ErrNotHeld {

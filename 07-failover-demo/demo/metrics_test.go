@@ -19,6 +19,7 @@ import (
 	"example.com/redislock/internal/sim"
 )
 
+// families is a scrape, by metric name.
 type families map[string]*dto.MetricFamily
 
 // sum adds up the series of a metric that have a label. A histogram contributes its count.
@@ -61,7 +62,7 @@ func TestMetricsMatchTheEvents(t *testing.T) {
 			if sim.RaceDetector && lock == "07" {
 				t.Skip("five embedded servers are slow under the race detector")
 			}
-			d := newEmbeddedDemo(t, "1", lock)
+			d := newEmbeddedDemo(t, actNoFault, lock)
 			sale, got := runAndScrape(t, d)
 
 			acquired := sale.events.count(eventAcquired)
@@ -70,7 +71,7 @@ func TestMetricsMatchTheEvents(t *testing.T) {
 			assert.Equal(t, acquired, got.sum("unlocks_total", "outcome", "released"))
 			assert.Equal(t, acquired, got.sum("hold_seconds", "lock", sale.Lock))
 			assert.Zero(t, got.sum("held", "lock", sale.Lock))
-			for id := range d.workers {
+			for id := range d.workerCount {
 				assert.Positive(t, got.sum("attempts_total", "worker", strconv.Itoa(id)), id)
 			}
 			if lock != "00" {
@@ -96,14 +97,28 @@ func TestMetricsDistinguishTheActs(t *testing.T) {
 		lockError  = "acquire error"
 	)
 	for act, want := range map[string]struct{ present, absent []string }{
-		"1": {absent: []string{disconnect, keyLost, notRenewed}},
-		"2": {present: []string{disconnect, keyLost}, absent: []string{notRenewed}},
-		"3": {present: []string{disconnect}, absent: []string{keyLost, notRenewed}},
-		"4": {present: []string{notRenewed, keyLost}, absent: []string{disconnect, lockError}},
-		"5": {present: []string{notRenewed, lockError}, absent: []string{disconnect}},
+		actNoFault: {
+			absent: []string{disconnect, keyLost, notRenewed},
+		},
+		actFailover: {
+			present: []string{disconnect, keyLost},
+			absent:  []string{notRenewed},
+		},
+		actRestarts: {
+			present: []string{disconnect},
+			absent:  []string{keyLost, notRenewed},
+		},
+		actPausedHolder: {
+			present: []string{notRenewed, keyLost},
+			absent:  []string{disconnect, lockError},
+		},
+		actHungRedis: {
+			present: []string{notRenewed, lockError},
+			absent:  []string{disconnect},
+		},
 	} {
 		t.Run("act "+act, func(t *testing.T) {
-			if sim.RaceDetector && act != "2" {
+			if sim.RaceDetector && act != actFailover {
 				t.Skip("slow under the race detector; act 2 runs the same code")
 			}
 			t.Parallel()

@@ -22,14 +22,15 @@ func startNode(scope *redistest.Scope, embedded bool) node {
 
 func startEmbedded(scope *redistest.Scope) node {
 	server := miniredis.NewMiniRedis()
-	server.ClockTTL(true)
+	server.ClockTTL(true) // expire keys in real time
 	if err := server.StartAddr("127.0.0.1:0"); err != nil {
 		scope.Fatal(err)
 	}
 	scope.Cleanup(server.Close)
-	return embeddedNode{server, scope}
+	return embeddedNode{Miniredis: server, scope: scope}
 }
 
+// embeddedNode is a miniredis in this process, for machines without redis-server.
 type embeddedNode struct {
 	*miniredis.Miniredis
 	scope *redistest.Scope

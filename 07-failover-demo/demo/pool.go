@@ -36,12 +36,12 @@ func newWorkerPool(scope *redistest.Scope, metrics *metricsStore) *workerPool {
 
 // start launches n workers and waits until all are ready. On a loaded machine that can take longer
 // than a lease, so no worker begins to sell until it gets a go-ahead.
-func (p *workerPool) start(ctx context.Context, n int, config workerConfig, first role) error {
+func (p *workerPool) start(ctx context.Context, n int, config workerConfig, firstRole role) error {
 	for id := range n {
 		config.ID = id
 		config.Role = sellNormally
 		if id == firstWorker {
-			config.Role = first
+			config.Role = firstRole
 		}
 		if err := p.launch(config); err != nil {
 			return err
@@ -77,6 +77,7 @@ func (p *workerPool) launch(config workerConfig) error {
 	return nil
 }
 
+// handleLine records one line of a worker's stdout.
 func (p *workerPool) handleLine(line []byte) {
 	var e event
 	if err := json.Unmarshal(line, &e); err != nil {
@@ -118,8 +119,8 @@ func (p *workerPool) await(ctx context.Context, what string, done func(history) 
 	return nil
 }
 
-// wait blocks until every worker has found the stock sold out and has exited.
-func (p *workerPool) wait(ctx context.Context) error {
+// awaitSoldOut blocks until every worker has found the stock sold out and has exited.
+func (p *workerPool) awaitSoldOut(ctx context.Context) error {
 	for id, w := range p.workers {
 		if err := p.awaitExit(ctx, w); err != nil {
 			return err
@@ -148,6 +149,7 @@ func (p *workerPool) awaitExit(ctx context.Context, w *workerProcess) error {
 	}
 }
 
+// workerProcess is the parent's handle on a worker.
 type workerProcess struct {
 	*redistest.Process
 	stdin io.Writer

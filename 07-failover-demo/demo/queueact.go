@@ -13,6 +13,9 @@ import (
 const (
 	greedyWorkers = 8  // each reacquires the lock as soon as it has released it
 	queueSamples  = 10 // acquisitions by the occasional worker
+
+	queueHoldTime  = time.Millisecond      // of every worker
+	sampleInterval = 50 * time.Millisecond // between the occasional worker's acquisitions
 )
 
 // queueResult is the occasional worker's worst case.
@@ -49,12 +52,14 @@ func (d *demo) runQueueAct(ctx context.Context) ([]queueResult, error) {
 	return all, nil
 }
 
+// measureStarvation lets an occasional worker compete with the greedy ones for the lock name.
 func measureStarvation(ctx context.Context, name string, locker locks.Locker) (queueResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var greedy sync.WaitGroup
 	defer greedy.Wait()
 	defer cancel()
 
+	// A turn is one acquisition. takeTurn returns its sequence number.
 	var turns atomic.Int64
 	takeTurn := func() (int64, error) {
 		held, err := locker.Lock(ctx, name, longTTL)
@@ -62,7 +67,7 @@ func measureStarvation(ctx context.Context, name string, locker locks.Locker) (q
 			return 0, err
 		}
 		turn := turns.Add(1)
-		time.Sleep(time.Millisecond)
+		time.Sleep(queueHoldTime)
 		return turn, held.Unlock(ctx)
 	}
 	for range greedyWorkers {
@@ -77,14 +82,15 @@ func measureStarvation(ctx context.Context, name string, locker locks.Locker) (q
 
 	result := queueResult{Lock: name}
 	for range queueSamples {
-		time.Sleep(50 * time.Millisecond)
+		time.Sleep(sampleInterval)
 		turnsBefore := turns.Load()
 		start := time.Now()
 		turn, err := takeTurn()
 		if err != nil {
 			return queueResult{}, err
 		}
-		result.TurnsWaited = max(result.TurnsWaited, int(turn-turnsBefore)-1)
+		othersTurns := int(turn-turnsBefore) - 1
+		result.TurnsWaited = max(result.TurnsWaited, othersTurns)
 		result.LongestWait = max(result.LongestWait, time.Since(start))
 	}
 	return result, nil

@@ -11,14 +11,15 @@ import (
 func TestRecordKeepsConcurrentEdits(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "README.md")
 	save := func(text string) { require.NoError(t, os.WriteFile(file, []byte(text), 0o644)) }
-	d := newEmbeddedDemo(t, "1", "03")
+	d := newEmbeddedDemo(t, actNoFault, "03")
 
 	save("no markers\n")
 	require.ErrorContains(t, d.record(t.Context(), file), "lacks the markers")
 
 	const block = recordBegin + "old\n" + recordEnd
 	save("before\n" + block + "\nafter\n")
-	d.log.out = onOutput{"Act 1", func() { save("an edit\n" + block + "\nanother\n") }}
+	edit := func() { save("an edit\n" + block + "\nanother\n") }
+	d.log.out = onOutput{text: "Act 1", call: edit}
 	require.NoError(t, d.record(t.Context(), file))
 
 	page, err := os.ReadFile(file)

@@ -21,6 +21,7 @@ type sale struct {
 	pool  *workerPool
 }
 
+// saleResult is one row of an act's table.
 type saleResult struct {
 	Act  string `json:"act"`
 	Lock string `json:"lock"`
@@ -66,14 +67,14 @@ func (s *sale) execute(ctx context.Context) (history, error) {
 	}
 	s.log.status("starting workers")
 	s.pool = newWorkerPool(s.scope, &s.metrics)
-	if err := s.pool.start(ctx, s.workers, config, s.act.firstWorker); err != nil {
+	if err := s.pool.start(ctx, s.workerCount, config, s.act.firstRole); err != nil {
 		return nil, err
 	}
 	if err := s.act.inject(ctx, s); err != nil {
 		return nil, err
 	}
 	s.log.status("selling the remaining stock")
-	err = s.pool.wait(ctx)
+	err = s.pool.awaitSoldOut(ctx)
 	return s.pool.history(), err
 }
 
@@ -125,20 +126,24 @@ func (s *sale) startContention(ctx context.Context) error {
 	}
 	return s.pool.await(ctx, "the other workers to contend", func(h history) bool {
 		// On a loaded machine, a short lease can expire before every worker has tried.
-		return h.othersFoundBusy(s.workers, 1) || h.countByOthers(eventAcquired) > 0
+		return h.minBusyOfOthers(s.workerCount) > 0 || h.countByOthers(eventAcquired) > 0
 	})
 }
 
 // letHolderFinish gives the holder its go-ahead once the fault's effect is certain, so that the
 // outcome does not depend on timing.
 func (s *sale) letHolderFinish(ctx context.Context) error {
-	faultEnd := len(s.pool.history())
+	eventsBefore := len(s.pool.history())
 	err := s.pool.await(ctx, "the effect of the fault", func(h history) bool {
 		if othersHaveSold(h) || h.countBy(firstWorker, eventAborted) > 0 {
 			return true
 		}
+		if h.countByOthers(eventAcquired) > 0 {
+			return false // the lock is lost, so wait for those sales
+		}
 		// The lock has survived. Require two attempts, as one may have begun before the fault.
-		return h.countByOthers(eventAcquired) == 0 && h[faultEnd:].othersFoundBusy(s.workers, 2)
+		sinceFault := h[eventsBefore:]
+		return sinceFault.minBusyOfOthers(s.workerCount) >= 2
 	})
 	if err != nil {
 		return err
@@ -147,4 +152,7 @@ func (s *sale) letHolderFinish(ctx context.Context) error {
 }
 
 // othersHaveSold reports whether there are enough sales for a stale write to undo.
-func othersHaveSold(h history) bool { return h.countByOthers(eventSold) >= 10 }
+func othersHaveSold(h history) bool {
+	const enoughSales = 10
+	return h.countByOthers(eventSold) >= enoughSales
+}

@@ -21,35 +21,42 @@ const (
 
 // waitCase is one way of following a lock's SET with WAIT, and its documented outcome.
 type waitCase struct {
-	ID                        string `json:"way"` // stable, for consumers of -json
-	label                     string
-	timeout                   time.Duration
+	ID      string        `json:"way"` // for consumers of -json, so do not reword it
+	label   string        // for the table
+	timeout time.Duration // of WAIT
+
+	// The expected counts, out of waitRounds. See waitResult.
 	wantAcked, wantReplicated int
 }
 
 var (
 	healthyReplica = waitCase{
-		ID:        "same connection; the replica keeps up",
-		label:     "healthy replica",
-		timeout:   longWaitTimeout,
-		wantAcked: waitRounds, wantReplicated: waitRounds,
+		ID:             "same connection; the replica keeps up",
+		label:          "healthy replica",
+		timeout:        longWaitTimeout,
+		wantAcked:      waitRounds,
+		wantReplicated: waitRounds,
 	}
 	partitionedReplica = waitCase{
-		ID:      "same connection; the replica is cut off",
-		label:   "partitioned replica",
-		timeout: shortWaitTimeout,
+		ID:             "same connection; the replica is cut off",
+		label:          "partitioned replica",
+		timeout:        shortWaitTimeout,
+		wantAcked:      0,
+		wantReplicated: 0,
 	}
 	wrongConnection = waitCase{
-		ID:        "another connection; the replica is cut off",
-		label:     "partitioned, WAIT on another connection",
-		timeout:   shortWaitTimeout,
-		wantAcked: waitRounds,
+		ID:             "another connection; the replica is cut off",
+		label:          "partitioned, WAIT on another connection",
+		timeout:        shortWaitTimeout,
+		wantAcked:      waitRounds,
+		wantReplicated: 0,
 	}
 	stalePromotion = waitCase{
-		ID:        "same connection; the wrong replica takes over",
-		label:     "two replicas, the stale one is promoted",
-		timeout:   longWaitTimeout,
-		wantAcked: waitRounds,
+		ID:             "same connection; the wrong replica takes over",
+		label:          "two replicas, the stale one is promoted",
+		timeout:        longWaitTimeout,
+		wantAcked:      waitRounds,
+		wantReplicated: 0,
 	}
 )
 
@@ -59,7 +66,7 @@ type waitResult struct {
 	Replicated int           `json:"there"`     // keys on the replica that takes over
 	Median     time.Duration `json:"median_ns"`
 
-	keys []string
+	keys []string // of the locks that were acquired
 }
 
 func (r waitResult) asDocumented() bool {
@@ -86,7 +93,7 @@ func (d *demo) runWaitAct(ctx context.Context) ([]waitResult, error) {
 }
 
 func runWaitCases(ctx context.Context, scope *redistest.Scope) []waitResult {
-	primary := redistest.Start(scope, "--repl-diskless-sync-delay", "0")
+	primary := redistest.Start(scope)
 	link := redistest.NewLink(scope, primary.Addr())
 	e := &waitExperiment{
 		scope:   scope,
@@ -109,7 +116,8 @@ func runWaitCases(ctx context.Context, scope *redistest.Scope) []waitResult {
 	misdirected := e.measure(ctx, wrongConnection, idleConnections)
 
 	// A second replica acknowledges the writes, but the partitioned one is promoted.
-	redistest.Start(scope, redistest.NewLink(scope, primary.Addr()).ReplicaOf()...)
+	healthyLink := redistest.NewLink(scope, primary.Addr())
+	redistest.Start(scope, healthyLink.ReplicaOf()...)
 	e.awaitReplication(ctx)
 	promoted := e.measure(ctx, stalePromotion, sameConnection)
 	primary.Crash()
@@ -119,6 +127,7 @@ func runWaitCases(ctx context.Context, scope *redistest.Scope) []waitResult {
 	return []waitResult{healthy, partitioned, misdirected, promoted}
 }
 
+// waitExperiment holds the connections that all cases share.
 type waitExperiment struct {
 	scope   *redistest.Scope
 	replica *redis.Client // the one that is promoted

@@ -78,6 +78,7 @@ func readGoAheads(stdin io.Reader) (context.Context, <-chan struct{}) {
 	return ctx, goAheads
 }
 
+// connect creates the monitored locker and the client of the shop.
 func (w *worker) connect(ctx context.Context) error {
 	l, ok := findLock(w.Lock)
 	if !ok {
@@ -147,9 +148,14 @@ func (w *worker) acquire(ctx context.Context) (*monitor.Lock[locks.Lock], error)
 	return nil, ctx.Err()
 }
 
-// backoff grows to 64 ms. Its jitter keeps workers from splitting a quorum's votes repeatedly.
+// backoff doubles from 2 ms to 64 ms. Its jitter keeps workers from splitting a quorum's votes
+// repeatedly.
 func backoff(attempt int) time.Duration {
-	limit := 2 * time.Millisecond << min(attempt, 5)
+	const (
+		initial      = 2 * time.Millisecond
+		maxDoublings = 5
+	)
+	limit := initial << min(attempt, maxDoublings)
 	return limit/2 + rand.N(limit/2)
 }
 
