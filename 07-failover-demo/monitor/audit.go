@@ -124,7 +124,7 @@ func (a *auditor) addKeys(addr string, keys []Key) (full bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, key := range keys {
-		location := keyLocation{addr, key.Name}
+		location := keyLocation{addr: addr, name: key.Name}
 		if a.seen[location] {
 			continue
 		}

@@ -23,7 +23,7 @@ func (l *Locker[H]) Do(
 	handle := lock.unwrap()
 	lease := lock.hold.lease
 	if lease == nil {
-		lease = context.Background()
+		lease = context.Background() // a lock without renewal never reports a loss
 	}
 
 	work := &workContext{lease: lease}

@@ -52,11 +52,11 @@ type tracker struct {
 
 func newTracker(m *metrics, name string) *tracker {
 	return &tracker{
-		attempts: initCounters(m.attempts, attemptOutcomes, name, name),
-		unlocks:  initCounters(m.unlocks, unlockOutcomes, name, name),
-		lost:     initCounters(m.lost, lossCauses, name, name),
-		waitTime: m.waitTime.WithLabelValues(name, name),
-		holdTime: m.holdTime.WithLabelValues(name, name),
+		attempts: initCounters(m.attempts, attemptOutcomes, withAlias(name)...),
+		unlocks:  initCounters(m.unlocks, unlockOutcomes, withAlias(name)...),
+		lost:     initCounters(m.lost, lossCauses, withAlias(name)...),
+		waitTime: m.waitTime.WithLabelValues(withAlias(name)...),
+		holdTime: m.holdTime.WithLabelValues(withAlias(name)...),
 		active:   map[*hold]bool{},
 	}
 }

@@ -29,7 +29,11 @@ var commandOutcomes = []commandOutcome{
 }
 
 var (
-	lockScripts     = []string{"acquire", "settle", "extend", "release"}
+	// lockScripts are the names in the first line of the locks' Lua scripts. Only chapter 07 has
+	// settle, which stores the fencing token on a node.
+	lockScripts = []string{"acquire", "settle", "extend", "release"}
+
+	// ignoredCommands are those with which go-redis sets up and checks a connection.
 	ignoredCommands = []string{"hello", "auth", "client", "select", "ping", "readonly", "command"}
 )
 
@@ -46,7 +50,7 @@ var (
 //	cluster.OnNewNode(func(rdb *redis.Client) { rdb.AddHook(m.Hook("redis")) })
 func (m *Monitor) Hook(node string) redis.Hook {
 	countersFor := func(command string) counters[commandOutcome] {
-		return initCounters(m.metrics.commands, commandOutcomes, node, node, command)
+		return initCounters(m.metrics.commands, commandOutcomes, withAlias(node, command)...)
 	}
 	h := &hook{
 		scripts: map[string]counters[commandOutcome]{},
@@ -96,14 +100,14 @@ func (h *hook) count(cmd redis.Cmder, err error) {
 		return
 	}
 	name := scriptName(scriptSource(cmd))
-	script, isLockScript := h.scripts[name]
+	byOutcome, isLockScript := h.scripts[name]
 	switch {
 	case !isLockScript:
 		h.other[classifyError(err)].Inc()
 	case err != nil:
-		script[classifyError(err)].Inc()
+		byOutcome[classifyError(err)].Inc()
 	default:
-		script[classifyReply(name, cmd)].Inc()
+		byOutcome[classifyReply(name, cmd)].Inc()
 	}
 }
 
@@ -134,7 +138,8 @@ func scriptName(source string) string {
 
 // classifyReply interprets a lock script's reply. An acquire replies with an integer, the time to
 // wait, only if the lock is busy. The other scripts reply with a positive number on success, 0 if
-// the key is gone, and -1 if it belongs to another client.
+// the key is gone, and -1 if it belongs to another client. For settle, 0 covers both of those, and
+// -1 means that the node's fencing counter is ahead.
 func classifyReply(script string, cmd redis.Cmder) commandOutcome {
 	reply, ok := cmd.(interface{ Val() any })
 	if !ok {

@@ -73,20 +73,24 @@ func inspectKeys(ctx context.Context, rdb *redis.Client, names []string) ([]Key,
 var holderFormat = regexp.MustCompile(
 	`\b[0-9a-f]{32} ([\w.:/@-]+) (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)`)
 
+// maxValueBytes limits how much of a value is read, because an unrelated one could be huge.
+const maxValueBytes = 1024
+
 // fillHolders sets Holder where it can. Error replies are expected: the user may not be allowed to
 // read values, and a key may not be a string.
 func fillHolders(ctx context.Context, rdb *redis.Client, keys []Key) error {
 	values := make([]*redis.StringCmd, len(keys))
 	pipe := rdb.Pipeline()
 	for i, key := range keys {
-		values[i] = pipe.GetRange(ctx, key.Name, 0, 1023) // an unrelated value could be huge
+		values[i] = pipe.GetRange(ctx, key.Name, 0, maxValueBytes-1)
 	}
 	if _, err := pipe.Exec(ctx); err != nil && !isErrorReply(err) {
 		return err
 	}
 	for i, value := range values {
 		if match := holderFormat.FindStringSubmatch(value.Val()); match != nil {
-			keys[i].Holder = match[1] + " since " + match[2]
+			name, acquiredAt := match[1], match[2]
+			keys[i].Holder = name + " since " + acquiredAt
 		}
 	}
 	return nil

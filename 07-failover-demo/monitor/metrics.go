@@ -14,6 +14,11 @@ var (
 	nodeLabels = []string{"redis_node", "node"}
 )
 
+// withAlias returns the values for lockLabels or nodeLabels, followed by any other values.
+func withAlias(value string, more ...string) []string {
+	return append([]string{value, value}, more...)
+}
+
 // These gauges are computed at scrape time.
 var (
 	waitingDesc = newLockDesc("waiting",
@@ -104,7 +109,8 @@ func newLockDesc(name, help string) *prometheus.Desc {
 type counters[V ~string] map[V]prometheus.Counter
 
 // initCounters creates every series at zero. Otherwise rate and increase would miss the first
-// event, which for a lost lease may be the only one.
+// event, which for a lost lease may be the only one. The values are those of the last label, and
+// fixed has one value for each label before it.
 func initCounters[V ~string](vec *prometheus.CounterVec, values []V, fixed ...string) counters[V] {
 	all := counters[V]{}
 	for _, v := range values {

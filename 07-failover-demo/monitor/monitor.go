@@ -84,8 +84,9 @@ func (m *Monitor) collectHolds(ch chan<- prometheus.Metric) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for name, t := range m.trackers {
+		labels := withAlias(name)
 		gauge := func(desc *prometheus.Desc, value float64) {
-			ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, name, name)
+			ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, labels...)
 		}
 		t.sweep()
 		held, tooLong, oldest := t.snapshot(m.holdThreshold(name))

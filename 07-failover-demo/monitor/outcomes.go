@@ -87,6 +87,10 @@ const (
 
 var lossCauses = []lossCause{lostExpired, lostStolen, lostNotRenewed, lostMaxHold, lostOutlived}
 
+// maxHoldMessage is part of the error with which a lock ends a lease at its WithMaxHold limit.
+// That error has no sentinel, so the locks keep this wording for the monitor.
+const maxHoldMessage = "longest time allowed"
+
 // classifyLoss interprets the cause of a lost lease's context.
 func (e *Errors) classifyLoss(cause error) lossCause {
 	switch {
@@ -94,7 +98,7 @@ func (e *Errors) classifyLoss(cause error) lossCause {
 		return lostExpired
 	case errors.Is(cause, e.Stolen):
 		return lostStolen
-	case strings.Contains(cause.Error(), "longest time allowed"): // this cause has no sentinel
+	case strings.Contains(cause.Error(), maxHoldMessage):
 		return lostMaxHold
 	default:
 		return lostNotRenewed

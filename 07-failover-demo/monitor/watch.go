@@ -20,17 +20,20 @@ func (m *Monitor) Watch(
 	if interval <= 0 {
 		return fmt.Errorf("watch: interval must be positive, got %v", interval)
 	}
-	failures := m.metrics.auditFailures.WithLabelValues(node, node)
+	failures := m.metrics.auditFailures.WithLabelValues(withAlias(node)...)
 	// Export the timestamp from the start, so that an alert fires if no audit ever succeeds.
-	m.metrics.auditTimestamp.WithLabelValues(node, node).Add(0)
+	m.metrics.auditTimestamp.WithLabelValues(withAlias(node)...).Add(0)
 
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
 		report, err := Audit(ctx, rdb, limits)
-		if err == nil {
+		switch {
+		case err == nil:
 			m.metrics.recordAudit(node, report)
-		} else if !errors.Is(err, ctx.Err()) {
+		case ctx.Err() != nil && errors.Is(err, ctx.Err()):
+			// The caller has stopped the watch, which is not a failure.
+		default:
 			failures.Inc()
 		}
 		select {
@@ -43,7 +46,7 @@ func (m *Monitor) Watch(
 
 func (m *metrics) recordAudit(node string, r Report) {
 	set := func(gauge *prometheus.GaugeVec, value int) {
-		gauge.WithLabelValues(node, node).Set(float64(value))
+		gauge.WithLabelValues(withAlias(node)...).Set(float64(value))
 	}
 	set(m.auditLocks, r.Locks)
 	set(m.auditNoTTL, r.NoTTL.Count)
@@ -55,5 +58,5 @@ func (m *metrics) recordAudit(node string, r Report) {
 	} else {
 		set(m.auditComplete, 0)
 	}
-	m.auditTimestamp.WithLabelValues(node, node).SetToCurrentTime()
+	m.auditTimestamp.WithLabelValues(withAlias(node)...).SetToCurrentTime()
 }

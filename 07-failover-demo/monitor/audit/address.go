@@ -16,6 +16,7 @@ import (
 // firstAddress matches up to the first comma that is not part of a URL's user or password.
 var firstAddress = regexp.MustCompile(`^\s*(\w+://[^/?#]*@)?[^,]*`)
 
+// splitAddresses splits a comma-separated list, in which a password may contain commas too.
 func splitAddresses(list string) []string {
 	var addrs []string
 	for {

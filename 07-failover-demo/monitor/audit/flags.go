@@ -75,7 +75,11 @@ func parseFlags(args []string, help io.Writer) (config, error) {
 
 func isSet(flags *flag.FlagSet, name string) bool {
 	found := false
-	flags.Visit(func(f *flag.Flag) { found = found || f.Name == name })
+	flags.Visit(func(f *flag.Flag) {
+		if f.Name == name {
+			found = true
+		}
+	})
 	return found
 }
 

@@ -26,7 +26,7 @@ func hintFor(ctx context.Context, node *redis.Options, err error) string {
 	case strings.Contains(message, "x509:"):
 		return "The certificate is not trusted. For a private CA, set SSL_CERT_FILE=$PWD/ca.pem."
 	case node.Network == "unix" || strings.Contains(message, "dial tcp"):
-		return ""
+		return "" // TLS is not the problem
 	case node.TLSConfig == nil && acceptsTLS(ctx, node.Addr):
 		return "This port uses TLS: start the address with rediss://."
 	case node.TLSConfig != nil && !acceptsTLS(ctx, node.Addr):

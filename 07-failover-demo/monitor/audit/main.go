@@ -57,6 +57,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return status
 }
 
+// auditTarget prints one target's report or error, and returns its exit status.
 func auditTarget(ctx context.Context, t target, cfg config, stdout, stderr io.Writer) int {
 	auditCtx, cancel := context.WithTimeout(ctx, cfg.timeout)
 	defer cancel()
