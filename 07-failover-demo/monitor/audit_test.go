@@ -3,7 +3,6 @@ package monitor_test
 import (
 	"context"
 	"fmt"
-	"net"
 	"strings"
 	"testing"
 	"time"
@@ -46,12 +45,6 @@ func addAuditor(t *testing.T, admin *redis.Client, permissions ...any) *redis.Cl
 	return connect(t, &redis.Options{
 		Addr: admin.Options().Addr, Username: "auditor", Password: redistest.Password,
 	})
-}
-
-func newRing(t *testing.T, addrA, addrB string) *redis.Ring {
-	ring := redis.NewRing(&redis.RingOptions{Addrs: map[string]string{"a": addrA, "b": addrB}})
-	t.Cleanup(func() { _ = ring.Close() })
-	return ring
 }
 
 func keyNames(f monitor.Found) (all []string) {
@@ -214,136 +207,4 @@ func TestNoPassword(t *testing.T) {
 			t.Error("password in an error or a metric")
 		}
 	}
-}
-
-func TestAuditOfARing(t *testing.T) {
-	t.Parallel()
-	a, b := redistest.Start(t), redistest.Start(t)
-	ring := newRing(t, a.Addr(), b.Addr())
-	seedKeys(t, ring)
-	require.NoError(t, b.Client(t).ConfigSet(ctx, "maxmemory-policy", "allkeys-lru").Err())
-	for _, server := range []*redistest.Server{a, b} {
-		require.Positive(t, server.Client(t).DBSize(ctx).Val(), "all keys are on one shard")
-	}
-	report, err := monitor.Audit(ctx, ring, monitor.Limits{})
-	require.NoError(t, err)
-	requireSeedReport(t, report)
-	require.Equal(t, []string{b.Addr()}, report.Evicting())
-}
-
-// After resharding, a stale copy of a key can remain on its old shard.
-func TestAuditOfARingWithOneNameTwice(t *testing.T) {
-	t.Parallel()
-	a, b := miniredis.RunT(t), miniredis.RunT(t)
-	ring := newRing(t, a.Addr(), b.Addr())
-	for _, name := range []string{"lock:order:1", "lock:order:2"} {
-		require.NoError(t, a.Set(name, "token"))
-		require.NoError(t, b.Set(name, "token"))
-	}
-	a.SetTTL("lock:order:1", time.Minute)
-	b.SetTTL("lock:order:2", time.Minute)
-	report, err := monitor.Audit(ctx, ring, monitor.Limits{})
-	require.NoError(t, err)
-	require.Equal(t, 4, report.Locks)
-	require.Equal(t, []string{"lock:order:1", "lock:order:2"}, keyNames(report.NoTTL))
-}
-
-// go-redis skips shards that are down, which must not pass as a clean audit.
-func TestAuditOfARingWithoutAShard(t *testing.T) {
-	t.Parallel()
-	a, b := miniredis.RunT(t), miniredis.RunT(t)
-	ring := redis.NewRing(&redis.RingOptions{
-		Addrs:              map[string]string{"a": a.Addr(), "b": b.Addr()},
-		HeartbeatFrequency: 10 * time.Millisecond,
-	})
-	defer func() { require.NoError(t, ring.Close()) }()
-	_, err := monitor.Audit(ctx, ring, monitor.Limits{})
-	require.NoError(t, err)
-	b.Close()
-	require.Eventually(t, func() bool { return ring.Len() == 1 }, waitFor, tick)
-	_, err = monitor.Audit(ctx, ring, monitor.Limits{})
-	require.ErrorContains(t, err, "only 1 of 2 shards")
-}
-
-func TestAuditOfACluster(t *testing.T) {
-	t.Parallel()
-	a := redistest.Start(t, "--cluster-enabled", "yes")
-	b := redistest.Start(t, "--cluster-enabled", "yes")
-	ca, cb := a.Client(t), b.Client(t)
-	require.NoError(t, ca.ClusterAddSlotsRange(ctx, 0, 8191).Err())
-	require.NoError(t, cb.ClusterAddSlotsRange(ctx, 8192, 16383).Err())
-	host, port, err := net.SplitHostPort(b.Addr())
-	require.NoError(t, err)
-	require.NoError(t, ca.ClusterMeet(ctx, host, port).Err())
-	for _, c := range []*redis.Client{ca, cb} {
-		require.Eventually(t, func() bool {
-			info := c.ClusterInfo(ctx).Val()
-			return strings.Contains(info, "cluster_state:ok") &&
-				strings.Contains(info, "cluster_known_nodes:2")
-		}, waitFor, tick)
-	}
-	for _, c := range []*redis.Client{ca, cb} {
-		addAuditor(t, c, "+@read", "+cluster|slots")
-	}
-	cluster := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{a.Addr()}})
-	defer func() { require.NoError(t, cluster.Close()) }()
-	m := monitor.New()
-	cluster.OnNewNode(func(rdb *redis.Client) { rdb.AddHook(m.Hook("redis")) })
-	seedKeys(t, cluster)
-	for _, c := range []*redis.Client{ca, cb} {
-		require.Positive(t, c.DBSize(ctx).Val(), "all keys are on one primary")
-	}
-	report, err := monitor.Audit(ctx, cluster, monitor.Limits{})
-	require.NoError(t, err)
-	requireSeedReport(t, report)
-	require.Len(t, report.Policies, 2)
-	require.Positive(t, scrape(t, m).commands("connect", "done"), "the hook saw no connection")
-
-	auditor := redis.NewClusterClient(&redis.ClusterOptions{
-		Addrs: []string{a.Addr()}, Username: "auditor", Password: redistest.Password,
-	})
-	defer func() { require.NoError(t, auditor.Close()) }()
-	report, err = monitor.Audit(ctx, auditor, monitor.Limits{})
-	require.NoError(t, err, "the permissions in README.md must suffice")
-	requireSeedReport(t, report)
-}
-
-// Watch exports each report and its time, and counts failed audits.
-func TestWatch(t *testing.T) {
-	t.Parallel()
-	server := redistest.Start(t)
-	rdb := server.Client(t)
-	seedKeys(t, rdb)
-	m := monitor.New()
-	watchCtx, stop := context.WithCancel(ctx)
-	done := make(chan error, 1)
-	go func() { done <- m.Watch(watchCtx, "redis-1", rdb, 10*time.Millisecond, monitor.Limits{}) }()
-	eventually := func(metric string, want float64) {
-		t.Helper()
-		reached := func() bool { return scrape(t, m).sum(metric, "node=redis-1") == want }
-		require.Eventually(t, reached, waitFor, tick, metric)
-	}
-	eventually("audit_locks", 9)
-	eventually("audit_locks_without_ttl", 2)
-	eventually("audit_locks_ttl_too_long", 2)
-	eventually("audit_wrong_type", 2)
-	eventually("audit_complete", 1)
-	require.InDelta(t, time.Now().Unix(), scrape(t, m).sum("audit_timestamp_seconds"), 20)
-	require.NoError(t, rdb.Del(ctx, "lock:", "lock:immortal").Err())
-	require.NoError(t, rdb.ConfigSet(ctx, "maxmemory-policy", "allkeys-lru").Err())
-	eventually("audit_locks_without_ttl", 0)
-	eventually("audit_evicting", 1)
-	require.Zero(t, scrape(t, m).sum("audit_failures_total"))
-	server.Crash()
-	awaitMetric(t, m, "audit_failures_total")
-	stop()
-	require.ErrorIs(t, <-done, context.Canceled)
-}
-
-func TestWatchRejectsInvalidInterval(t *testing.T) {
-	rdb := connect(t, &redis.Options{Addr: miniredis.RunT(t).Addr()})
-	require.NotPanics(t, func() {
-		err := monitor.New().Watch(t.Context(), "redis-1", rdb, 0, monitor.Limits{})
-		require.ErrorContains(t, err, "interval must be positive")
-	})
 }

@@ -3,14 +3,13 @@ package monitor_test
 import (
 	"context"
 	"flag"
-	"fmt"
 	"os"
-	"strings"
+	"os/exec"
+	"path/filepath"
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	dto "github.com/prometheus/client_model/go"
+	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
@@ -20,6 +19,7 @@ import (
 	redlock "example.com/redislock/06-redlock"
 	"example.com/redislock/07-failover-demo/monitor"
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/sim"
 )
 
 func TestMain(m *testing.M) {
@@ -63,84 +63,6 @@ func connect(t *testing.T, opts *redis.Options) *redis.Client {
 	return rdb
 }
 
-func gather(t testing.TB, m *monitor.Monitor) []*dto.MetricFamily {
-	t.Helper()
-	registry := prometheus.NewPedanticRegistry()
-	require.NoError(t, registry.Register(m))
-	families, err := registry.Gather()
-	require.NoError(t, err)
-	return families
-}
-
-// samples maps a series, such as redislock_held{lock_name="orders",name="orders"}, to its value.
-// A histogram is represented by its _count series.
-type samples map[string]float64
-
-func scrape(t testing.TB, m *monitor.Monitor) samples {
-	t.Helper()
-	all := samples{}
-	for _, family := range gather(t, m) {
-		for _, metric := range family.GetMetric() {
-			var labels []string
-			for _, l := range metric.GetLabel() {
-				labels = append(labels, fmt.Sprintf("%s=%q", l.GetName(), l.GetValue()))
-			}
-			name := family.GetName()
-			value := metric.GetCounter().GetValue() + metric.GetGauge().GetValue()
-			if histogram := metric.GetHistogram(); histogram != nil {
-				name += "_count"
-				value = float64(histogram.GetSampleCount())
-			}
-			all[name+"{"+strings.Join(labels, ",")+"}"] = value
-		}
-	}
-	return all
-}
-
-// sum adds up the series of a metric that have all the labels, each given as "name=value".
-func (s samples) sum(metric string, labels ...string) float64 {
-	var total float64
-	for series, value := range s {
-		if strings.HasPrefix(series, "redislock_"+metric+"{") && hasLabels(series, labels) {
-			total += value
-		}
-	}
-	return total
-}
-
-func hasLabels(series string, labels []string) bool {
-	for _, label := range labels {
-		name, value, _ := strings.Cut(label, "=")
-		if !strings.Contains(series, fmt.Sprintf("%s=%q", name, value)) {
-			return false
-		}
-	}
-	return true
-}
-
-// commands returns how often the hook has seen a command with an outcome.
-func (s samples) commands(command, outcome string) int {
-	return int(s.sum("commands_total", "command="+command, "outcome="+outcome))
-}
-
-// since returns the series that have changed, with the differences as values.
-func (s samples) since(earlier samples) samples {
-	changed := samples{}
-	for series, value := range s {
-		if delta := value - earlier[series]; delta != 0 {
-			changed[series] = delta
-		}
-	}
-	return changed
-}
-
-// awaitMetric waits until a metric is positive.
-func awaitMetric(t testing.TB, m *monitor.Monitor, metric string, labels ...string) {
-	t.Helper()
-	positive := func() bool { return scrape(t, m).sum(metric, labels...) > 0 }
-	require.Eventually(t, positive, waitFor, tick, "%s %q", metric, labels)
-}
-
 // watchOnce runs Watch until its first audit has been exported.
 func watchOnce(t testing.TB, m *monitor.Monitor, rdb *redis.Client, limits monitor.Limits) {
 	t.Helper()
@@ -152,29 +74,34 @@ func watchOnce(t testing.TB, m *monitor.Monitor, rdb *redis.Client, limits monit
 	require.ErrorIs(t, <-done, context.Canceled)
 }
 
-// fakeLocker returns a fixed result without using Redis.
-type fakeLocker struct {
-	lock *fakeLock
-	err  error
+func newHookedRedis(t *testing.T) (*monitor.Monitor, *redis.Client) {
+	m := monitor.New()
+	rdb := connect(t, &redis.Options{Addr: miniredis.RunT(t).Addr()})
+	rdb.AddHook(m.Hook("redis"))
+	return m, rdb
 }
 
-func (f fakeLocker) TryLock(context.Context, string, time.Duration) (*fakeLock, error) {
-	return f.lock, f.err
+// promtool runs Prometheus's checker. If it is not installed, the test is skipped, or fails when
+// REDISLOCK_REQUIRE_PROMTOOL=1.
+func promtool(t *testing.T, args ...string) {
+	t.Helper()
+	if sim.RaceDetector {
+		t.Skip("runs an external program, so the race detector adds nothing")
+	}
+	path := redistest.FindProgram(t, "REDISLOCK_REQUIRE_PROMTOOL",
+		"promtool not found: apt-get install prometheus, or brew install prometheus", "promtool")
+	out, err := exec.Command(path, args...).CombinedOutput()
+	require.NoError(t, err, "%s", out)
 }
 
-func (f fakeLocker) Lock(context.Context, string, time.Duration) (*fakeLock, error) {
-	return f.lock, f.err
+func readFile(t *testing.T, name string) string {
+	content, err := os.ReadFile(name)
+	require.NoError(t, err)
+	return string(content)
 }
 
-type fakeLock struct {
-	lease     context.Context
-	unlockErr error
-}
-
-func (l *fakeLock) Unlock(context.Context) error { return l.unlockErr }
-func (l *fakeLock) Key() string                  { return "order:1" }
-func (l *fakeLock) Context() context.Context     { return l.lease }
-
-func wrapFake(m *monitor.Monitor, lock *fakeLock) *monitor.Locker[*fakeLock] {
-	return monitor.Wrap(m, "orders", fakeLocker{lock: lock}, monitor.Errors{})
+func writeFile(t *testing.T, dir, name, content string) (path string) {
+	path = filepath.Join(dir, name)
+	require.NoError(t, os.WriteFile(path, []byte(content), 0o644))
+	return path
 }

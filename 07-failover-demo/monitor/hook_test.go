@@ -10,9 +10,11 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/07-failover-demo/monitor"
+	"example.com/redislock/internal/locks"
 )
 
 type errorReply string
@@ -94,4 +96,20 @@ func TestHookCountsEachCommand(t *testing.T) {
 		require.Equal(t, 2.0, got.sum("commands_total"), cmd)
 		require.Equal(t, 2, got.commands(tc.command, tc.outcome), cmd)
 	}
+}
+
+// checkHookCounts acquires, finds the lock busy, extends and releases.
+func checkHookCounts[H locks.Lease](t *testing.T, m *monitor.Monitor, locker monitor.Source[H]) {
+	lock, err := locker.TryLock(ctx, "order:1", ttl)
+	require.NoError(t, err)
+	_, err = locker.TryLock(ctx, "order:1", ttl)
+	require.Error(t, err)
+	require.NoError(t, lock.Extend(ctx, ttl))
+	require.NoError(t, lock.Unlock(ctx))
+
+	got := scrape(t, m)
+	assert.Equal(t, 1, got.commands("acquire", "done"))
+	assert.Equal(t, 1, got.commands("acquire", "foreign"))
+	assert.Equal(t, 1, got.commands("extend", "done"))
+	assert.Equal(t, 1, got.commands("release", "done"))
 }

@@ -5,6 +5,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -55,4 +58,35 @@ func TestReadmePrometheusConfig(t *testing.T) {
 	dir := t.TempDir()
 	writeFile(t, dir, "alerts.yml", readFile(t, "alerts.yml"))
 	promtool(t, "check", "config", writeFile(t, dir, "prometheus.yml", readmeBlock(t, "yaml")))
+}
+
+// readmeBlock returns the first code block of README.md in a language.
+func readmeBlock(t *testing.T, language string) string {
+	_, rest, found := strings.Cut(readFile(t, "README.md"), "```"+language+"\n")
+	require.True(t, found)
+	block, _, _ := strings.Cut(rest, "\n```")
+	return block
+}
+
+func readmeQueries(t *testing.T) []string {
+	lines := strings.Split(readmeBlock(t, "promql"), "\n")
+	return slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, "#") })
+}
+
+func TestReadmeDocumentsEveryMetric(t *testing.T) {
+	readme := readFile(t, "README.md")
+	for name, labels := range exportedMetrics(t) {
+		name = histogramSuffix.ReplaceAllString(strings.TrimPrefix(name, "redislock_"), "")
+		row := regexp.MustCompile("(?m)^\\| `" + name + "` .*$").FindString(readme)
+		require.NotEmpty(t, row, "%s is not in the table", name)
+		for label, values := range labels {
+			require.Contains(t, row, label)
+			if slices.Contains(freeFormLabels, label) {
+				continue
+			}
+			for _, value := range values {
+				require.Contains(t, row, "`"+value+"`")
+			}
+		}
+	}
 }

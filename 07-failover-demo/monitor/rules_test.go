@@ -3,9 +3,6 @@ package monitor_test
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,22 +14,7 @@ import (
 
 	watchdog "example.com/redislock/04-watchdog"
 	"example.com/redislock/07-failover-demo/monitor"
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/sim"
 )
-
-// promtool runs Prometheus's checker. If it is not installed, the test is skipped, or fails when
-// REDISLOCK_REQUIRE_PROMTOOL=1.
-func promtool(t *testing.T, args ...string) {
-	t.Helper()
-	if sim.RaceDetector {
-		t.Skip("runs an external program, so the race detector adds nothing")
-	}
-	path := redistest.FindProgram(t, "REDISLOCK_REQUIRE_PROMTOOL",
-		"promtool not found: apt-get install prometheus, or brew install prometheus", "promtool")
-	out, err := exec.Command(path, args...).CombinedOutput()
-	require.NoError(t, err, "%s", out)
-}
 
 func TestAlerts(t *testing.T) {
 	promtool(t, "check", "rules", "alerts.yml")
@@ -73,31 +55,6 @@ func dashboardQueries(t *testing.T) (queries []string) {
 		}
 	}
 	return queries
-}
-
-func readFile(t *testing.T, name string) string {
-	content, err := os.ReadFile(name)
-	require.NoError(t, err)
-	return string(content)
-}
-
-func writeFile(t *testing.T, dir, name, content string) (path string) {
-	path = filepath.Join(dir, name)
-	require.NoError(t, os.WriteFile(path, []byte(content), 0o644))
-	return path
-}
-
-// readmeBlock returns the first code block of README.md in a language.
-func readmeBlock(t *testing.T, language string) string {
-	_, rest, found := strings.Cut(readFile(t, "README.md"), "```"+language+"\n")
-	require.True(t, found)
-	block, _, _ := strings.Cut(rest, "\n```")
-	return block
-}
-
-func readmeQueries(t *testing.T) []string {
-	lines := strings.Split(readmeBlock(t, "promql"), "\n")
-	return slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, "#") })
 }
 
 // labelValues maps a label to all its values.
@@ -176,24 +133,6 @@ func requireLabelsExist(t *testing.T, labels labelValues, matchers string) {
 		require.Contains(t, labels, label, matchers)
 		if !slices.Contains(freeFormLabels, label) {
 			require.Subset(t, labels[label], values, matchers)
-		}
-	}
-}
-
-func TestReadmeDocumentsEveryMetric(t *testing.T) {
-	readme := readFile(t, "README.md")
-	for name, labels := range exportedMetrics(t) {
-		name = histogramSuffix.ReplaceAllString(strings.TrimPrefix(name, "redislock_"), "")
-		row := regexp.MustCompile("(?m)^\\| `" + name + "` .*$").FindString(readme)
-		require.NotEmpty(t, row, "%s is not in the table", name)
-		for label, values := range labels {
-			require.Contains(t, row, label)
-			if slices.Contains(freeFormLabels, label) {
-				continue
-			}
-			for _, value := range values {
-				require.Contains(t, row, "`"+value+"`")
-			}
 		}
 	}
 }

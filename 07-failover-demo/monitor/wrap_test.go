@@ -3,11 +3,11 @@ package monitor_test
 import (
 	"context"
 	"errors"
-	"sync/atomic"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -173,208 +173,47 @@ func TestWrappedTwice(t *testing.T) {
 	})
 }
 
-// Each level of a reentrant lock counts as an acquisition, a hold and, if the lease is lost, a
-// loss.
-func TestNestedHoldsCountEach(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		m := monitor.New()
-		c := w.Client("A", node)
-		c.Redis().AddHook(m.Hook("redis"))
-		locker := monitor.Wrap(m, "orders", reentrant.New(c.Redis()), errs05)
-		ctx := reentrant.WithOwner(ctx)
-		outer, err := locker.Lock(ctx, "order:1", ttl)
-		require.NoError(t, err)
-		for range 2 {
-			inner, err := locker.Lock(ctx, "order:1", ttl)
-			require.NoError(t, err)
-			require.Equal(t, 2.0, scrape(t, m).sum("held"))
-			require.NoError(t, inner.Unlock(ctx))
-		}
-		require.Equal(t, 3.0, scrape(t, m).sum("commands_total", "command=acquire", "outcome=done"))
-		_, err = locker.Lock(ctx, "order:1", ttl)
-		require.NoError(t, err)
-		node.Delete("lock:order:1")
-		w.At(20 * time.Second)
-		require.Error(t, outer.Handle().Context().Err())
-		require.Equal(t, 2.0, scrape(t, m).sum("leases_lost_total", "cause=expired"))
-		require.Zero(t, scrape(t, m).sum("held"))
-	})
-}
-
-// The hold gauges stay correct when locks are released out of order.
-func TestOldestHold(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		m := monitor.New(monitor.WithTooLong(time.Minute))
-		rdb := w.Client("A", w.Node("Redis")).Redis()
-		locker := monitor.Wrap(m, "orders", watchdog.New(rdb), errs04)
-		begin := time.Now()
-		var held []*monitor.Lock[*watchdog.Lock]
-		for i := range 4 {
-			w.At(time.Duration(i) * 20 * time.Second)
-			lock, err := locker.TryLock(ctx, string(rune('a'+i)), ttl)
-			require.NoError(t, err)
-			held = append(held, lock)
-		}
-		requireHolds := func(open, tooLong int, oldest time.Duration) {
-			t.Helper()
-			got := scrape(t, m)
-			require.Equal(t, float64(open), got.sum("held"))
-			require.Equal(t, float64(tooLong), got.sum("held_too_long"))
-			want := begin.Add(oldest).Unix()
-			require.InDelta(t, want, got.sum("oldest_hold_timestamp_seconds"), 0.001)
-		}
-		w.At(70 * time.Second)
-		requireHolds(4, 1, 0)
-		require.NoError(t, held[1].Unlock(ctx))
-		requireHolds(3, 1, 0)
-		w.At(110 * time.Second)
-		requireHolds(3, 2, 0)
-		require.NoError(t, held[0].Handle().Unlock(ctx)) // bypasses the wrapper
-		requireHolds(2, 1, 40*time.Second)
-		require.NoError(t, held[3].Unlock(ctx))
-		require.NoError(t, held[2].Unlock(ctx))
-		got := scrape(t, m)
-		require.NotContains(t, got,
-			`redislock_oldest_hold_timestamp_seconds{lock_name="orders",name="orders"}`)
-		require.Zero(t, got.sum("held"))
-		require.Zero(t, got.sum("leases_lost_total"))
-	})
-}
-
-func TestTooLongForEachName(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		m := monitor.New(monitor.WithTooLong(time.Minute), monitor.WithTooLongFor("reports", time.Hour))
-		c := w.Client("A", w.Node("Redis"))
-		for _, name := range []string{"orders", "reports"} {
-			lock, err := monitor.Wrap(m, name, watchdog.New(c.Redis()), errs04).TryLock(ctx, name, ttl)
-			require.NoError(t, err)
-			w.AtEnd(func() { _ = lock.Unlock(ctx) })
-		}
-		w.At(2 * time.Minute)
-		require.Equal(t, 1.0, scrape(t, m).sum("held_too_long", "lock_name=orders"))
-		require.Zero(t, scrape(t, m).sum("held_too_long", "lock_name=reports"))
-		w.At(2 * time.Hour)
-		require.Equal(t, 1.0, scrape(t, m).sum("held_too_long", "lock_name=reports"))
-	})
-}
-
-// Do is counted like Lock and Unlock. It joins all errors, cancels the work when the lease is lost,
-// and releases after a panic.
-func TestDo(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		c := w.Client("A", node)
-		m := monitor.New()
-		locker03 := monitor.Wrap(m, "orders", saferelease.New(c.Redis()), errs03)
-		locker04 := monitor.Wrap(m, "orders", watchdog.New(c.Redis()), errs04)
-		declined := errors.New("the card was declined")
-
-		require.NoError(t, locker04.Do(ctx, "order:1", ttl, func(work context.Context) error {
-			require.Equal(t, 1.0, scrape(t, m).sum("held"))
-			return work.Err()
-		}))
-		var token string
-		err := locker03.Do(ctx, "order:1", ttl, func(work context.Context) error {
-			token = saferelease.FromContext(work).Token()
-			time.Sleep(ttl + time.Second)
-			require.NoError(t, work.Err(), "chapter 03 cannot report a loss")
-			return declined
-		})
-		require.EqualError(t, err, `lock "order:1" with token `+token+`: the card was declined; `+
-			saferelease.ErrExpired.Error())
-		require.ErrorIs(t, err, declined)
-		require.ErrorIs(t, err, saferelease.ErrExpired)
-		err = locker04.Do(ctx, "order:1", ttl, func(work context.Context) error {
-			node.Delete("lock:order:1")
-			<-work.Done()
-			require.ErrorIs(t, context.Cause(work), watchdog.ErrLockLost)
-			return nil
-		})
-		require.ErrorIs(t, err, watchdog.ErrLockLost)
-		require.ErrorIs(t, err, watchdog.ErrExpired)
-		require.Panics(t, func() {
-			_ = locker04.Do(ctx, "order:1", ttl, func(context.Context) error { panic("in the work") })
-		})
-		require.Empty(t, node.Value("lock:order:1"))
-
-		held, err := locker04.TryLock(ctx, "order:1", ttl)
-		require.NoError(t, err)
-		short, cancel := context.WithTimeout(ctx, time.Second)
-		defer cancel()
-		err = locker03.Do(short, "order:1", ttl, func(context.Context) error { panic("not reached") })
-		require.ErrorIs(t, err, errs03.NotAcquired)
-		require.NoError(t, held.Unlock(ctx))
-
-		now := scrape(t, m)
-		require.Equal(t, 5.0, now.sum("attempts_total", "outcome=acquired"))
-		require.Equal(t, 3.0, now.sum("unlocks_total", "outcome=released"))
-		require.Equal(t, 2.0, now.sum("unlocks_total", "outcome=expired"))
-		require.Equal(t, 1.0, now.sum("leases_lost_total", "cause=outlived"))
-		require.Equal(t, 1.0, now.sum("leases_lost_total", "cause=expired"))
-		require.Zero(t, now.sum("held"))
-	})
-}
-
-// This uses chapter 03, which has no lease context that could cancel the work instead of Do.
-func TestDoCancelsWorkBeforeRelease(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		c := w.Client("A", w.Node("Redis"))
-		var work context.Context
-		checkRelease := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-			if work != nil { // this is the release
-				require.Error(t, work.Err())
+// The counts stay exact under concurrent acquisitions, losses, double unlocks and scrapes.
+func TestConcurrentUse(t *testing.T) {
+	const callers, rounds = 8, 40
+	m := monitor.New()
+	registry := prometheus.NewPedanticRegistry()
+	require.NoError(t, registry.Register(m))
+	var workers, scraper sync.WaitGroup
+	scrapeCtx, stopScraping := context.WithCancel(ctx)
+	scraper.Go(func() {
+		for scrapeCtx.Err() == nil {
+			if _, err := registry.Gather(); err != nil {
+				t.Error(err)
 			}
-			return next(ctx, cmd)
 		}
-		c.Redis().AddHook(sim.HookFunc(checkRelease))
-		locker := monitor.Wrap(monitor.New(), "orders", saferelease.New(c.Redis()), errs03)
-		require.NoError(t, locker.Do(ctx, "order:1", ttl, func(ctx context.Context) error {
-			work = ctx
-			return nil
-		}))
 	})
-}
-
-// overdueLease is a lease context just after a long pause of the process: its deadline has passed,
-// but its timer has not run yet. Like the chapters' contexts, it notices that in Err.
-type overdueLease struct {
-	context.Context
-	cancel  context.CancelCauseFunc
-	overdue atomic.Bool
-}
-
-func (l *overdueLease) Err() error {
-	if l.overdue.Load() {
-		l.cancel(watchdog.ErrLockLost)
-	}
-	return l.Context.Err()
-}
-
-func TestDoNoticesLossImmediatelyAfterAPause(t *testing.T) {
-	for name, isCancelled := range map[string]func(context.Context) bool{
-		"Err": func(work context.Context) bool { return work.Err() != nil },
-		"Done": func(work context.Context) bool {
-			select {
-			case <-work.Done():
-				return true
-			default:
-				return false
+	for range callers {
+		workers.Go(func() {
+			for i := range rounds {
+				ctx, lose := context.WithCancelCause(ctx)
+				locker := wrapFake(m, &fakeLock{lease: ctx})
+				lock, _ := locker.Lock(ctx, "order:1", ttl)
+				if i%2 == 0 {
+					lose(context.DeadlineExceeded) // any cause except Canceled is a loss
+				}
+				var unlocks sync.WaitGroup
+				for range 2 {
+					unlocks.Go(func() { _ = lock.Unlock(ctx) })
+				}
+				unlocks.Wait()
+				lose(nil)
 			}
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			lease := &overdueLease{}
-			lease.Context, lease.cancel = context.WithCancelCause(t.Context())
-			locker := wrapFake(monitor.New(), &fakeLock{lease: lease})
-			err := locker.Do(ctx, "order:1", ttl, func(work context.Context) error {
-				assert.False(t, isCancelled(work))
-				lease.overdue.Store(true)
-				assert.True(t, isCancelled(work))
-				assert.ErrorIs(t, context.Cause(work), watchdog.ErrLockLost)
-				return nil
-			})
-			assert.ErrorIs(t, err, watchdog.ErrLockLost)
 		})
 	}
+	workers.Wait()
+	stopScraping()
+	scraper.Wait()
+	got := scrape(t, m)
+	require.Equal(t, float64(callers*rounds), got.sum("attempts_total", "outcome=acquired"))
+	require.Equal(t, float64(callers*rounds), got.sum("hold_seconds_count"))
+	require.Equal(t, float64(2*callers*rounds), got.sum("unlocks_total"))
+	require.Equal(t, float64(callers*rounds/2), got.sum("leases_lost_total", "cause=not_renewed"))
+	require.Zero(t, got.sum("held"))
+	require.Zero(t, got.sum("waiting"))
 }

@@ -1,13 +1,10 @@
 package monitor_test
 
 import (
-	"context"
 	"fmt"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
@@ -70,49 +67,4 @@ func TestSeriesDoNotGrowWithKeys(t *testing.T) {
 		require.NoError(t, lock.Unlock(ctx))
 	}
 	require.Equal(t, series[0], series[199])
-}
-
-// The counts stay exact under concurrent acquisitions, losses, double unlocks and scrapes.
-func TestConcurrentUse(t *testing.T) {
-	const callers, rounds = 8, 40
-	m := monitor.New()
-	registry := prometheus.NewPedanticRegistry()
-	require.NoError(t, registry.Register(m))
-	var workers, scraper sync.WaitGroup
-	scrapeCtx, stopScraping := context.WithCancel(ctx)
-	scraper.Go(func() {
-		for scrapeCtx.Err() == nil {
-			if _, err := registry.Gather(); err != nil {
-				t.Error(err)
-			}
-		}
-	})
-	for range callers {
-		workers.Go(func() {
-			for i := range rounds {
-				ctx, lose := context.WithCancelCause(ctx)
-				locker := wrapFake(m, &fakeLock{lease: ctx})
-				lock, _ := locker.Lock(ctx, "order:1", ttl)
-				if i%2 == 0 {
-					lose(context.DeadlineExceeded) // any cause except Canceled is a loss
-				}
-				var unlocks sync.WaitGroup
-				for range 2 {
-					unlocks.Go(func() { _ = lock.Unlock(ctx) })
-				}
-				unlocks.Wait()
-				lose(nil)
-			}
-		})
-	}
-	workers.Wait()
-	stopScraping()
-	scraper.Wait()
-	got := scrape(t, m)
-	require.Equal(t, float64(callers*rounds), got.sum("attempts_total", "outcome=acquired"))
-	require.Equal(t, float64(callers*rounds), got.sum("hold_seconds_count"))
-	require.Equal(t, float64(2*callers*rounds), got.sum("unlocks_total"))
-	require.Equal(t, float64(callers*rounds/2), got.sum("leases_lost_total", "cause=not_renewed"))
-	require.Zero(t, got.sum("held"))
-	require.Zero(t, got.sum("waiting"))
 }

@@ -1,0 +1,64 @@
+package monitor_test
+
+import (
+	"context"
+	"time"
+
+	saferelease "example.com/redislock/03-safe-release"
+	watchdog "example.com/redislock/04-watchdog"
+	"example.com/redislock/07-failover-demo/monitor"
+	"example.com/redislock/internal/sim"
+)
+
+// fixture is a simulated Redis, and a Monitor that all its clients report to.
+type fixture struct {
+	*sim.World
+	node    *sim.Node
+	monitor *monitor.Monitor
+}
+
+func newFixture(w *sim.World) *fixture {
+	return &fixture{World: w, node: w.Node("Redis"), monitor: monitor.New()}
+}
+
+// client is a simulated process with a monitored locker.
+type client[H monitor.Handle] struct {
+	*sim.Client
+	world  *sim.World
+	locker *monitor.Locker[H]
+	held   *monitor.Lock[H]
+}
+
+func (f *fixture) hookedClient(name string) *sim.Client {
+	c := f.Client(name, f.node)
+	c.Redis().AddHook(f.monitor.Hook("redis"))
+	return c
+}
+
+func (f *fixture) client03(name string) *client[*saferelease.Lock] {
+	c := f.hookedClient(name)
+	locker := monitor.Wrap(f.monitor, "orders", saferelease.New(c.Redis()), errs03)
+	return &client[*saferelease.Lock]{Client: c, world: f.World, locker: locker}
+}
+
+func (f *fixture) client04(name string, opts ...watchdog.Option) *client[*watchdog.Lock] {
+	c := f.hookedClient(name)
+	locker := monitor.Wrap(f.monitor, "orders", watchdog.New(c.Redis(), opts...), errs04)
+	return &client[*watchdog.Lock]{Client: c, world: f.World, locker: locker}
+}
+
+// lock waits up to ten seconds for the lock. Failures show in the metrics.
+func (c *client[H]) lock() {
+	c.Do(func() {
+		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+		defer cancel()
+		held, err := c.locker.Lock(ctx, "order:1", ttl)
+		if err != nil {
+			return
+		}
+		c.held = held
+		c.world.AtEnd(func() { _ = held.Handle().Unlock(context.Background()) })
+	})
+}
+
+func (c *client[H]) unlock() { c.Do(func() { _ = c.held.Unlock(ctx) }) }

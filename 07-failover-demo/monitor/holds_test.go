@@ -1,0 +1,100 @@
+package monitor_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	watchdog "example.com/redislock/04-watchdog"
+	reentrant "example.com/redislock/05-reentrant"
+	"example.com/redislock/07-failover-demo/monitor"
+	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/sim/timeline"
+)
+
+// Each level of a reentrant lock counts as an acquisition, a hold and, if the lease is lost, a
+// loss.
+func TestNestedHoldsCountEach(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.Node("Redis")
+		m := monitor.New()
+		c := w.Client("A", node)
+		c.Redis().AddHook(m.Hook("redis"))
+		locker := monitor.Wrap(m, "orders", reentrant.New(c.Redis()), errs05)
+		ctx := reentrant.WithOwner(ctx)
+		outer, err := locker.Lock(ctx, "order:1", ttl)
+		require.NoError(t, err)
+		for range 2 {
+			inner, err := locker.Lock(ctx, "order:1", ttl)
+			require.NoError(t, err)
+			require.Equal(t, 2.0, scrape(t, m).sum("held"))
+			require.NoError(t, inner.Unlock(ctx))
+		}
+		require.Equal(t, 3.0, scrape(t, m).sum("commands_total", "command=acquire", "outcome=done"))
+		_, err = locker.Lock(ctx, "order:1", ttl)
+		require.NoError(t, err)
+		node.Delete("lock:order:1")
+		w.At(20 * time.Second)
+		require.Error(t, outer.Handle().Context().Err())
+		require.Equal(t, 2.0, scrape(t, m).sum("leases_lost_total", "cause=expired"))
+		require.Zero(t, scrape(t, m).sum("held"))
+	})
+}
+
+// The hold gauges stay correct when locks are released out of order.
+func TestOldestHold(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		m := monitor.New(monitor.WithTooLong(time.Minute))
+		rdb := w.Client("A", w.Node("Redis")).Redis()
+		locker := monitor.Wrap(m, "orders", watchdog.New(rdb), errs04)
+		begin := time.Now()
+		var held []*monitor.Lock[*watchdog.Lock]
+		for i := range 4 {
+			w.At(time.Duration(i) * 20 * time.Second)
+			lock, err := locker.TryLock(ctx, string(rune('a'+i)), ttl)
+			require.NoError(t, err)
+			held = append(held, lock)
+		}
+		requireHolds := func(open, tooLong int, oldest time.Duration) {
+			t.Helper()
+			got := scrape(t, m)
+			require.Equal(t, float64(open), got.sum("held"))
+			require.Equal(t, float64(tooLong), got.sum("held_too_long"))
+			want := begin.Add(oldest).Unix()
+			require.InDelta(t, want, got.sum("oldest_hold_timestamp_seconds"), 0.001)
+		}
+		w.At(70 * time.Second)
+		requireHolds(4, 1, 0)
+		require.NoError(t, held[1].Unlock(ctx))
+		requireHolds(3, 1, 0)
+		w.At(110 * time.Second)
+		requireHolds(3, 2, 0)
+		require.NoError(t, held[0].Handle().Unlock(ctx)) // bypasses the wrapper
+		requireHolds(2, 1, 40*time.Second)
+		require.NoError(t, held[3].Unlock(ctx))
+		require.NoError(t, held[2].Unlock(ctx))
+		got := scrape(t, m)
+		require.NotContains(t, got,
+			`redislock_oldest_hold_timestamp_seconds{lock_name="orders",name="orders"}`)
+		require.Zero(t, got.sum("held"))
+		require.Zero(t, got.sum("leases_lost_total"))
+	})
+}
+
+func TestTooLongForEachName(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		m := monitor.New(monitor.WithTooLong(time.Minute), monitor.WithTooLongFor("reports", time.Hour))
+		c := w.Client("A", w.Node("Redis"))
+		for _, name := range []string{"orders", "reports"} {
+			lock, err := monitor.Wrap(m, name, watchdog.New(c.Redis()), errs04).TryLock(ctx, name, ttl)
+			require.NoError(t, err)
+			w.AtEnd(func() { _ = lock.Unlock(ctx) })
+		}
+		w.At(2 * time.Minute)
+		require.Equal(t, 1.0, scrape(t, m).sum("held_too_long", "lock_name=orders"))
+		require.Zero(t, scrape(t, m).sum("held_too_long", "lock_name=reports"))
+		w.At(2 * time.Hour)
+		require.Equal(t, 1.0, scrape(t, m).sum("held_too_long", "lock_name=reports"))
+	})
+}

@@ -1,0 +1,54 @@
+package monitor_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/alicebob/miniredis/v2"
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/07-failover-demo/monitor"
+	"example.com/redislock/internal/redistest"
+)
+
+// Watch exports each report and its time, and counts failed audits.
+func TestWatch(t *testing.T) {
+	t.Parallel()
+	server := redistest.Start(t)
+	rdb := server.Client(t)
+	seedKeys(t, rdb)
+	m := monitor.New()
+	watchCtx, stop := context.WithCancel(ctx)
+	done := make(chan error, 1)
+	go func() { done <- m.Watch(watchCtx, "redis-1", rdb, 10*time.Millisecond, monitor.Limits{}) }()
+	eventually := func(metric string, want float64) {
+		t.Helper()
+		reached := func() bool { return scrape(t, m).sum(metric, "node=redis-1") == want }
+		require.Eventually(t, reached, waitFor, tick, metric)
+	}
+	eventually("audit_locks", 9)
+	eventually("audit_locks_without_ttl", 2)
+	eventually("audit_locks_ttl_too_long", 2)
+	eventually("audit_wrong_type", 2)
+	eventually("audit_complete", 1)
+	require.InDelta(t, time.Now().Unix(), scrape(t, m).sum("audit_timestamp_seconds"), 20)
+	require.NoError(t, rdb.Del(ctx, "lock:", "lock:immortal").Err())
+	require.NoError(t, rdb.ConfigSet(ctx, "maxmemory-policy", "allkeys-lru").Err())
+	eventually("audit_locks_without_ttl", 0)
+	eventually("audit_evicting", 1)
+	require.Zero(t, scrape(t, m).sum("audit_failures_total"))
+	server.Crash()
+	awaitMetric(t, m, "audit_failures_total")
+	stop()
+	require.ErrorIs(t, <-done, context.Canceled)
+}
+
+func TestWatchRejectsInvalidInterval(t *testing.T) {
+	rdb := connect(t, &redis.Options{Addr: miniredis.RunT(t).Addr()})
+	require.NotPanics(t, func() {
+		err := monitor.New().Watch(t.Context(), "redis-1", rdb, 0, monitor.Limits{})
+		require.ErrorContains(t, err, "interval must be positive")
+	})
+}
