@@ -1,6 +1,7 @@
 package monitor_test
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -36,6 +37,7 @@ func TestMetricsMatchTheServer(t *testing.T) {
 		renewed := func() bool { return scrape(t, m).commands("extend", "done") > before }
 		assert.Eventually(t, renewed, waitFor, time.Millisecond)
 	}
+	// A third of the calls use TryLock, and a third hold the lock until it has been renewed.
 	var wg sync.WaitGroup
 	for caller := range callers {
 		wg.Go(func() {
@@ -66,8 +68,10 @@ func TestMetricsMatchTheServer(t *testing.T) {
 		return calls["pexpire"] == got.commands("extend", "done")+got.commands("extend", "gone")
 	}, waitFor, tick)
 
-	assert.Equal(t, calls["set"], got.commands("acquire", "done")+got.commands("acquire", "foreign"))
-	assert.Equal(t, calls["pttl"], got.commands("acquire", "foreign"))
+	// Every acquire script runs SET, and also PTTL if the lock is busy.
+	acquired, busy := got.commands("acquire", "done"), got.commands("acquire", "foreign")
+	assert.Equal(t, calls["set"], acquired+busy)
+	assert.Equal(t, calls["pttl"], busy)
 	assert.Equal(t, calls["del"], got.commands("release", "done"))
 	proxied := map[string]int{}
 	for _, script := range proxy.Requests() {
@@ -91,17 +95,18 @@ func TestMetricsMatchTheServer(t *testing.T) {
 	assert.Positive(t, calls["pexpire"])
 }
 
+// commandStat matches a line of INFO commandstats, such as "cmdstat_set:calls=7,usec=...".
+var commandStat = regexp.MustCompile(`cmdstat_(.+):calls=(\d+),`)
+
 // commandStats returns the server's call counts by command, including calls from scripts.
 func commandStats(t *testing.T, server *redistest.Server) map[string]int {
 	info, err := server.Client(t).Info(ctx, "commandstats").Result()
 	require.NoError(t, err)
 	calls := map[string]int{}
-	for line := range strings.Lines(info) {
-		name, rest, ok := strings.Cut(strings.TrimPrefix(line, "cmdstat_"), ":calls=")
-		if number, _, more := strings.Cut(rest, ","); ok && more {
-			calls[name], err = strconv.Atoi(number)
-			require.NoError(t, err)
-		}
+	for _, match := range commandStat.FindAllStringSubmatch(info, -1) {
+		command, count := match[1], match[2]
+		calls[command], err = strconv.Atoi(count)
+		require.NoError(t, err)
 	}
 	return calls
 }
@@ -126,27 +131,29 @@ func TestMetricsWithLostReplies(t *testing.T) {
 		f.At(60 * time.Second)
 		got = scrape(t, f.monitor)
 	})
-	executed := func(name, reply string) (times int) {
-		for _, e := range history.Events {
-			replyMatches := reply == "" || strings.TrimSuffix(e.Reply, ", lost") == reply
-			if e.Kind == sim.Command && e.Text == name && replyMatches {
-				times++
-			}
+
+	// Count the scripts that Redis executed, whether or not their replies arrived.
+	executed := map[string]int{} // by script, such as "acquire"
+	replied := map[string]int{}  // by script and reply, such as "acquire OK"
+	for _, e := range history.Events {
+		if e.Kind == sim.Command {
+			executed[e.Text]++
+			replied[e.Text+" "+strings.TrimSuffix(e.Reply, ", lost")]++
 		}
-		return times
 	}
-	require.Equal(t, 3, executed("acquire", "OK"))
+
+	require.Equal(t, 3, replied["acquire OK"])
 	require.Equal(t, 2, int(got.sum("attempts_total", "outcome=acquired")))
 	require.Equal(t, 2, got.commands("acquire", "done"))
 	require.Equal(t, 1, got.commands("acquire", "no_connection"))
-	require.Equal(t, executed("acquire", ""), int(got.sum("commands_total", "command=acquire")))
+	require.Equal(t, executed["acquire"], int(got.sum("commands_total", "command=acquire")))
 	require.Equal(t, 1, int(got.sum("attempts_total", "outcome=timeout")))
 
-	require.Equal(t, executed("extend", "1"), got.commands("extend", "done"))
-	require.Positive(t, executed("extend", "1"))
+	require.Equal(t, replied["extend 1"], got.commands("extend", "done"))
+	require.Positive(t, replied["extend 1"])
 
-	require.Equal(t, 1, executed("release", "0"))
-	require.Equal(t, 2, executed("release", "1"))
+	require.Equal(t, 1, replied["release 0"])
+	require.Equal(t, 2, replied["release 1"])
 	require.Equal(t, 2, int(got.sum("unlocks_total", "outcome=released")))
-	require.Equal(t, executed("release", ""), int(got.sum("commands_total", "command=release")))
+	require.Equal(t, executed["release"], int(got.sum("commands_total", "command=release")))
 }

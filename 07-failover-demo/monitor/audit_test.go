@@ -112,7 +112,7 @@ func TestAuditReadsTheEvictionPolicy(t *testing.T) {
 }
 
 // Healthy locks are not reported, whatever their reentrancy depth.
-func TestAuditOfGoodLocks(t *testing.T) {
+func TestAuditOfHealthyLocks(t *testing.T) {
 	t.Parallel()
 	rdb := redistest.Start(t).Client(t)
 	_, err := watchdog.New(rdb).TryLock(ctx, "order:1", ttl)
@@ -141,15 +141,17 @@ func TestAuditNamesTheHolder(t *testing.T) {
 		_, err := reentrant.New(rdb, reentrant.WithHolder(name)).TryLock(owner, "order:2", ttl)
 		require.NoError(t, err)
 	}
-	require.NoError(t, rdb.Set(ctx, "lock:order:3", "a secret since 2026-12-18T03:12:05Z", ttl).Err())
+	const unrelatedValue = "a secret since 2026-12-18T03:12:05Z"
+	require.NoError(t, rdb.Set(ctx, "lock:order:3", unrelatedValue, ttl).Err())
 	require.NoError(t, rdb.HSet(ctx, "lock:a:hash", "owner", 1).Err())
 
 	report, err := monitor.Audit(ctx, rdb, monitor.Limits{})
 	require.NoError(t, err)
 	holders := map[string]string{}
 	for _, key := range report.Oldest.Keys {
-		holders[key.Name], _, _ = strings.Cut(key.Holder, " since ")
-		if _, since, ok := strings.Cut(key.Holder, " since "); ok {
+		holder, since, hasTime := strings.Cut(key.Holder, " since ")
+		holders[key.Name] = holder
+		if hasTime {
 			at, err := time.Parse(time.RFC3339, since)
 			require.NoError(t, err)
 			require.WithinDuration(t, time.Now(), at, time.Minute)
@@ -191,18 +193,23 @@ func TestAuditIsBounded(t *testing.T) {
 }
 
 // Errors and metrics contain no password, whether or not authentication succeeds.
-func TestNoPassword(t *testing.T) {
+func TestPasswordIsNotExposed(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
 	require.NoError(t, server.Client(t).ConfigSet(ctx, "requirepass", redistest.Password).Err())
-	for password, ok := range map[string]bool{redistest.Password: true, redistest.SecretMarker: false} {
+	const wrongPassword = redistest.SecretMarker
+	for _, password := range []string{redistest.Password, wrongPassword} {
 		rdb := connect(t, &redis.Options{Addr: server.Addr(), Password: password})
 		m := monitor.New()
 		rdb.AddHook(m.Hook("redis-1"))
-		_, lockErr := monitor.Wrap(m, "orders", watchdog.New(rdb), errs04).TryLock(ctx, "order:1", ttl)
+		locker := monitor.Wrap(m, "orders", watchdog.New(rdb), errs04)
+
+		_, lockErr := locker.TryLock(ctx, "order:1", ttl)
 		_, auditErr := monitor.Audit(ctx, rdb, monitor.Limits{})
-		require.Equal(t, ok, lockErr == nil)
-		require.Equal(t, ok, auditErr == nil)
+
+		wantError := password == wrongPassword
+		require.Equal(t, wantError, lockErr != nil)
+		require.Equal(t, wantError, auditErr != nil)
 		if strings.Contains(fmt.Sprint(lockErr, auditErr, scrape(t, m)), redistest.SecretMarker) {
 			t.Error("password in an error or a metric")
 		}

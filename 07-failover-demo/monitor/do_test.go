@@ -29,10 +29,13 @@ func TestDo(t *testing.T) {
 		locker04 := monitor.Wrap(m, "orders", watchdog.New(c.Redis()), errs04)
 		declined := errors.New("the card was declined")
 
+		// The work succeeds.
 		require.NoError(t, locker04.Do(ctx, "order:1", ttl, func(work context.Context) error {
 			require.Equal(t, 1.0, scrape(t, m).sum("held"))
 			return work.Err()
 		}))
+
+		// The work outlives the TTL and fails.
 		var token string
 		err := locker03.Do(ctx, "order:1", ttl, func(work context.Context) error {
 			token = saferelease.FromContext(work).Token()
@@ -44,6 +47,8 @@ func TestDo(t *testing.T) {
 			saferelease.ErrExpired.Error())
 		require.ErrorIs(t, err, declined)
 		require.ErrorIs(t, err, saferelease.ErrExpired)
+
+		// The lease is lost during the work.
 		err = locker04.Do(ctx, "order:1", ttl, func(work context.Context) error {
 			node.Delete("lock:order:1")
 			<-work.Done()
@@ -52,16 +57,18 @@ func TestDo(t *testing.T) {
 		})
 		require.ErrorIs(t, err, watchdog.ErrLockLost)
 		require.ErrorIs(t, err, watchdog.ErrExpired)
-		require.Panics(t, func() {
-			_ = locker04.Do(ctx, "order:1", ttl, func(context.Context) error { panic("in the work") })
-		})
+
+		// The work panics.
+		panicking := func(context.Context) error { panic("in the work") }
+		require.Panics(t, func() { _ = locker04.Do(ctx, "order:1", ttl, panicking) })
 		require.Empty(t, node.Value("lock:order:1"))
 
+		// The lock is busy, so the work does not run.
 		held, err := locker04.TryLock(ctx, "order:1", ttl)
 		require.NoError(t, err)
 		short, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		err = locker03.Do(short, "order:1", ttl, func(context.Context) error { panic("not reached") })
+		err = locker03.Do(short, "order:1", ttl, panicking)
 		require.ErrorIs(t, err, errs03.NotAcquired)
 		require.NoError(t, held.Unlock(ctx))
 

@@ -17,7 +17,7 @@ import (
 // Instrument a locker and its Redis client. A service would expose the registry with
 // promhttp.HandlerFor.
 func Example() {
-	server, err := miniredis.Run() // stands in for a real server
+	server, err := miniredis.Run() // in place of a real server
 	if err != nil {
 		panic(err)
 	}

@@ -38,6 +38,7 @@ const (
 	tick    = 10 * time.Millisecond
 )
 
+// The sentinel errors of chapters 03 to 06, for Wrap.
 var (
 	errs03 = monitor.Errors{
 		NotAcquired: saferelease.ErrNotAcquired, NotHeld: saferelease.ErrNotHeld,
@@ -74,6 +75,7 @@ func watchOnce(t testing.TB, m *monitor.Monitor, rdb *redis.Client, limits monit
 	require.ErrorIs(t, <-done, context.Canceled)
 }
 
+// newHookedRedis returns a client of a new miniredis, and the Monitor that counts its commands.
 func newHookedRedis(t *testing.T) (*monitor.Monitor, *redis.Client) {
 	m := monitor.New()
 	rdb := connect(t, &redis.Options{Addr: miniredis.RunT(t).Addr()})

@@ -1,6 +1,7 @@
 package monitor_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 
 // Each level of a reentrant lock counts as an acquisition, a hold and, if the lease is lost, a
 // loss.
-func TestNestedHoldsCountEach(t *testing.T) {
+func TestEachReentrantLevelIsCounted(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		node := w.Node("Redis")
 		m := monitor.New()
@@ -52,26 +53,34 @@ func TestOldestHold(t *testing.T) {
 		var held []*monitor.Lock[*watchdog.Lock]
 		for i := range 4 {
 			w.At(time.Duration(i) * 20 * time.Second)
-			lock, err := locker.TryLock(ctx, string(rune('a'+i)), ttl)
+			lock, err := locker.TryLock(ctx, fmt.Sprint("order:", i), ttl)
 			require.NoError(t, err)
 			held = append(held, lock)
 		}
-		requireHolds := func(open, tooLong int, oldest time.Duration) {
+		type gauges struct {
+			held, tooLong int
+			oldestAt      time.Duration // when the oldest held lock was acquired
+		}
+		requireGauges := func(want gauges) {
 			t.Helper()
 			got := scrape(t, m)
-			require.Equal(t, float64(open), got.sum("held"))
-			require.Equal(t, float64(tooLong), got.sum("held_too_long"))
-			want := begin.Add(oldest).Unix()
-			require.InDelta(t, want, got.sum("oldest_hold_timestamp_seconds"), 0.001)
+			require.Equal(t, float64(want.held), got.sum("held"))
+			require.Equal(t, float64(want.tooLong), got.sum("held_too_long"))
+			oldest := begin.Add(want.oldestAt).Unix()
+			require.InDelta(t, oldest, got.sum("oldest_hold_timestamp_seconds"), 0.001)
 		}
 		w.At(70 * time.Second)
-		requireHolds(4, 1, 0)
+		requireGauges(gauges{held: 4, tooLong: 1, oldestAt: 0})
+
 		require.NoError(t, held[1].Unlock(ctx))
-		requireHolds(3, 1, 0)
+		requireGauges(gauges{held: 3, tooLong: 1, oldestAt: 0})
+
 		w.At(110 * time.Second)
-		requireHolds(3, 2, 0)
+		requireGauges(gauges{held: 3, tooLong: 2, oldestAt: 0})
+
 		require.NoError(t, held[0].Handle().Unlock(ctx)) // bypasses the wrapper
-		requireHolds(2, 1, 40*time.Second)
+		requireGauges(gauges{held: 2, tooLong: 1, oldestAt: 40 * time.Second})
+
 		require.NoError(t, held[3].Unlock(ctx))
 		require.NoError(t, held[2].Unlock(ctx))
 		got := scrape(t, m)
@@ -82,12 +91,16 @@ func TestOldestHold(t *testing.T) {
 	})
 }
 
-func TestTooLongForEachName(t *testing.T) {
+func TestWithTooLongFor(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		m := monitor.New(monitor.WithTooLong(time.Minute), monitor.WithTooLongFor("reports", time.Hour))
+		m := monitor.New(
+			monitor.WithTooLong(time.Minute),
+			monitor.WithTooLongFor("reports", time.Hour),
+		)
 		c := w.Client("A", w.Node("Redis"))
 		for _, name := range []string{"orders", "reports"} {
-			lock, err := monitor.Wrap(m, name, watchdog.New(c.Redis()), errs04).TryLock(ctx, name, ttl)
+			locker := monitor.Wrap(m, name, watchdog.New(c.Redis()), errs04)
+			lock, err := locker.TryLock(ctx, name, ttl)
 			require.NoError(t, err)
 			w.AtEnd(func() { _ = lock.Unlock(ctx) })
 		}

@@ -17,14 +17,17 @@ import (
 	"example.com/redislock/internal/locks"
 )
 
+// errorReply is an error reply from the server. It implements redis.Error.
 type errorReply string
 
 func (e errorReply) Error() string { return string(e) }
 func (errorReply) RedisError()     {}
 
+// eval returns the arguments of an EVAL whose script has the given name.
 func eval(script string) []any { return []any{"eval", "-- " + script + ": x\n", 1, "key"} }
 
-// abandonedCmd behaves like the command of a lock from release e31c5a0 after its context has ended.
+// abandonedCmd hides its arguments, as the locks of release e31c5a0 do once a command's context is
+// cancelled. See scriptSource.
 type abandonedCmd struct{ *redis.Cmd }
 
 func (abandonedCmd) Args() []any { return []any{"PING"} }

@@ -21,17 +21,21 @@ func TestTimeoutsAreAttributedToTheHungNode(t *testing.T) {
 		nodes := []*sim.Node{w.Node("N1"), w.Node("N2"), w.Node("N3")}
 		a := w.Client("A", nodes[0])
 		clients := []redis.UniversalClient{a.Redis(), a.Connect(nodes[1]), a.Connect(nodes[2])}
-		nodes[1].Hang()
+		const hung = 1 // the index of redis-2
+		nodes[hung].Hang()
 		for i, rdb := range clients {
 			w.At(time.Duration(i+1) * 10 * time.Second)
 			rdb.AddHook(m.Hook(fmt.Sprint("redis-", i+1)))
 			lock, err := watchdog.New(rdb).TryLock(ctx, "order:1", ttl)
-			require.Equal(t, i == 1, err != nil)
-			if err == nil {
-				require.NoError(t, lock.Unlock(ctx))
+			if i == hung {
+				require.Error(t, err)
+				continue
 			}
+			require.NoError(t, err)
+			require.NoError(t, lock.Unlock(ctx))
 		}
 		w.At(time.Minute)
+
 		got := scrape(t, m)
 		timeouts := got.sum("commands_total", "outcome=no_answer", "redis_node=redis-2")
 		require.Positive(t, timeouts)
@@ -57,13 +61,15 @@ func TestOneNodeOfFiveHangs(t *testing.T) {
 		locker, err := redlock.New(clients)
 		require.NoError(t, err)
 		monitored := monitor.Wrap(m, "orders", locker, errs06)
-		w.Nodes()[2].Hang()
+		w.Nodes()[2].Hang() // redis-3
+
 		lock, err := monitored.TryLock(ctx, "order:1", ttl)
 		require.NoError(t, err)
 		w.At(45 * time.Second) // past the first TTL
 		require.NoError(t, lock.Handle().Context().Err())
 		require.NoError(t, lock.Unlock(ctx))
 		w.At(2 * time.Minute)
+
 		got := scrape(t, m)
 		require.Equal(t, 1.0, got.sum("attempts_total", "outcome=acquired"))
 		require.Equal(t, 1.0, got.sum("attempts_total"))

@@ -51,7 +51,8 @@ func TestReadmeSetup(t *testing.T) {
 		mux.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 		return nil
 	}))
-	require.Contains(t, response.Body.String(), `redislock_held{lock_name="orders",name="orders"} 1`)
+	const want = `redislock_held{lock_name="orders",name="orders"} 1`
+	require.Contains(t, response.Body.String(), want)
 }
 
 func TestReadmePrometheusConfig(t *testing.T) {

@@ -33,13 +33,16 @@ func TestFaultsOnARealServer(t *testing.T) {
 			lock, err := locker.TryLock(ctx, "order:1", ttl)
 			require.NoError(t, err)
 			require.NoError(t, lock.Unlock(ctx))
+
 			injectFault(server)
 			_, err = locker.TryLock(ctx, "order:2", ttl)
 			require.Error(t, err)
+
 			awaitMetric(t, m, "attempts_total", "outcome=error")
 			awaitMetric(t, m, "commands_total", "outcome="+outcome)
 			got := scrape(t, m)
-			require.Equal(t, outcome == "no_connection", got.commands("connect", "no_connection") > 0)
+			dialFailed := got.commands("connect", "no_connection") > 0
+			require.Equal(t, outcome == "no_connection", dialFailed)
 			for _, other := range []string{"no_connection", "refused", "foreign"} {
 				if other != outcome {
 					require.Zero(t, got.sum("commands_total", "outcome="+other), other)
@@ -58,13 +61,13 @@ func TestSeriesDoNotGrowWithKeys(t *testing.T) {
 	m := monitor.New()
 	rdb.AddHook(m.Hook("redis"))
 	locker := monitor.Wrap(m, "orders", watchdog.New(rdb), errs04)
-	var series []int
+	var seriesCounts []int
 	for i := range 200 {
 		lock, err := locker.TryLock(ctx, fmt.Sprint("order:", i), ttl)
 		require.NoError(t, err)
 		require.NoError(t, rdb.Set(ctx, fmt.Sprint("stock:", i), i, 0).Err())
-		series = append(series, len(scrape(t, m)))
+		seriesCounts = append(seriesCounts, len(scrape(t, m)))
 		require.NoError(t, lock.Unlock(ctx))
 	}
-	require.Equal(t, series[0], series[199])
+	require.Equal(t, seriesCounts[0], seriesCounts[len(seriesCounts)-1])
 }

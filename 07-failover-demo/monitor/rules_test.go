@@ -44,12 +44,14 @@ func dashboardQueries(t *testing.T) (queries []string) {
 		}
 	}
 	require.NoError(t, json.Unmarshal([]byte(readFile(t, "dashboard.json")), &d))
+	const gridColumns = 24 // the width of a Grafana dashboard
 	ids := map[any]bool{}
 	for _, p := range d.Panels {
 		require.False(t, ids[p.ID], "two panels have the id %v", p.ID)
 		ids[p.ID] = true
-		require.LessOrEqual(t, p.GridPos.X+p.GridPos.W, 24, "%v is too wide", p.Title)
-		require.Equal(t, p.Type != "row", len(p.Targets) > 0, "%v", p.Title)
+		require.LessOrEqual(t, p.GridPos.X+p.GridPos.W, gridColumns, "%v is too wide", p.Title)
+		wantQueries := p.Type != "row" // a row is only a heading
+		require.Equal(t, wantQueries, len(p.Targets) > 0, "%v", p.Title)
 		for _, target := range p.Targets {
 			queries = append(queries, target.Expr)
 		}

@@ -36,7 +36,7 @@ func TestAuditOfARing(t *testing.T) {
 }
 
 // After resharding, a stale copy of a key can remain on its old shard.
-func TestAuditOfARingWithOneNameTwice(t *testing.T) {
+func TestAuditOfARingWithAKeyOnBothShards(t *testing.T) {
 	t.Parallel()
 	a, b := miniredis.RunT(t), miniredis.RunT(t)
 	ring := newRing(t, a.Addr(), b.Addr())
@@ -53,7 +53,7 @@ func TestAuditOfARingWithOneNameTwice(t *testing.T) {
 }
 
 // go-redis skips shards that are down, which must not pass as a clean audit.
-func TestAuditOfARingWithoutAShard(t *testing.T) {
+func TestAuditOfARingWithAShardDown(t *testing.T) {
 	t.Parallel()
 	a, b := miniredis.RunT(t), miniredis.RunT(t)
 	ring := redis.NewRing(&redis.RingOptions{
@@ -69,34 +69,45 @@ func TestAuditOfARingWithoutAShard(t *testing.T) {
 	require.ErrorContains(t, err, "only 1 of 2 shards")
 }
 
-func TestAuditOfACluster(t *testing.T) {
-	t.Parallel()
-	a := redistest.Start(t, "--cluster-enabled", "yes")
-	b := redistest.Start(t, "--cluster-enabled", "yes")
-	ca, cb := a.Client(t), b.Client(t)
-	require.NoError(t, ca.ClusterAddSlotsRange(ctx, 0, 8191).Err())
-	require.NoError(t, cb.ClusterAddSlotsRange(ctx, 8192, 16383).Err())
-	host, port, err := net.SplitHostPort(b.Addr())
+// startEvenCluster returns clients of two primaries that serve half of the slots each. On a
+// redistest.Cluster, all keys would be on one primary.
+func startEvenCluster(t *testing.T) []*redis.Client {
+	a := redistest.Start(t, "--cluster-enabled", "yes").Client(t)
+	b := redistest.Start(t, "--cluster-enabled", "yes").Client(t)
+	const slots = 16384
+	require.NoError(t, a.ClusterAddSlotsRange(ctx, 0, slots/2-1).Err())
+	require.NoError(t, b.ClusterAddSlotsRange(ctx, slots/2, slots-1).Err())
+	host, port, err := net.SplitHostPort(b.Options().Addr)
 	require.NoError(t, err)
-	require.NoError(t, ca.ClusterMeet(ctx, host, port).Err())
-	for _, c := range []*redis.Client{ca, cb} {
+	require.NoError(t, a.ClusterMeet(ctx, host, port).Err())
+
+	primaries := []*redis.Client{a, b}
+	for _, c := range primaries {
 		require.Eventually(t, func() bool {
 			info := c.ClusterInfo(ctx).Val()
 			return strings.Contains(info, "cluster_state:ok") &&
 				strings.Contains(info, "cluster_known_nodes:2")
 		}, waitFor, tick)
 	}
-	for _, c := range []*redis.Client{ca, cb} {
+	return primaries
+}
+
+func TestAuditOfACluster(t *testing.T) {
+	t.Parallel()
+	primaries := startEvenCluster(t)
+	for _, c := range primaries {
 		addAuditor(t, c, "+@read", "+cluster|slots")
 	}
-	cluster := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{a.Addr()}})
+	seedAddrs := []string{primaries[0].Options().Addr}
+	cluster := redis.NewClusterClient(&redis.ClusterOptions{Addrs: seedAddrs})
 	defer func() { require.NoError(t, cluster.Close()) }()
 	m := monitor.New()
 	cluster.OnNewNode(func(rdb *redis.Client) { rdb.AddHook(m.Hook("redis")) })
 	seedKeys(t, cluster)
-	for _, c := range []*redis.Client{ca, cb} {
+	for _, c := range primaries {
 		require.Positive(t, c.DBSize(ctx).Val(), "all keys are on one primary")
 	}
+
 	report, err := monitor.Audit(ctx, cluster, monitor.Limits{})
 	require.NoError(t, err)
 	requireSeedReport(t, report)
@@ -104,7 +115,7 @@ func TestAuditOfACluster(t *testing.T) {
 	require.Positive(t, scrape(t, m).commands("connect", "done"), "the hook saw no connection")
 
 	auditor := redis.NewClusterClient(&redis.ClusterOptions{
-		Addrs: []string{a.Addr()}, Username: "auditor", Password: redistest.Password,
+		Addrs: seedAddrs, Username: "auditor", Password: redistest.Password,
 	})
 	defer func() { require.NoError(t, auditor.Close()) }()
 	report, err = monitor.Audit(ctx, auditor, monitor.Limits{})

@@ -188,27 +188,29 @@ func TestConcurrentUse(t *testing.T) {
 			}
 		}
 	})
+
 	for range callers {
 		workers.Go(func() {
 			for i := range rounds {
-				ctx, lose := context.WithCancelCause(ctx)
-				locker := wrapFake(m, &fakeLock{lease: ctx})
+				lease, endLease := context.WithCancelCause(ctx)
+				locker := wrapFake(m, &fakeLock{lease: lease})
 				lock, _ := locker.Lock(ctx, "order:1", ttl)
 				if i%2 == 0 {
-					lose(context.DeadlineExceeded) // any cause except Canceled is a loss
+					endLease(context.DeadlineExceeded) // any cause except Canceled is a loss
 				}
 				var unlocks sync.WaitGroup
 				for range 2 {
 					unlocks.Go(func() { _ = lock.Unlock(ctx) })
 				}
 				unlocks.Wait()
-				lose(nil)
+				endLease(nil)
 			}
 		})
 	}
 	workers.Wait()
 	stopScraping()
 	scraper.Wait()
+
 	got := scrape(t, m)
 	require.Equal(t, float64(callers*rounds), got.sum("attempts_total", "outcome=acquired"))
 	require.Equal(t, float64(callers*rounds), got.sum("hold_seconds_count"))

@@ -164,11 +164,12 @@ func TestTimeout(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
 	server.Hang()
+	const belowReadTimeout = 2900 * time.Millisecond
 	for _, mode := range []string{"-cluster=false", "-cluster"} {
 		start := time.Now()
 		status, _, stderr := runAudit(t, mode, "-addr", server.Addr(), "-timeout", "200ms")
 		assert.Equal(t, 2, status)
 		assert.Contains(t, stderr, server.Addr())
-		assert.Less(t, time.Since(start), 2900*time.Millisecond, mode)
+		assert.Less(t, time.Since(start), belowReadTimeout, mode)
 	}
 }
