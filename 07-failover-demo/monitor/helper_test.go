@@ -91,7 +91,7 @@ func promtool(t *testing.T, args ...string) {
 		t.Skip("runs an external program, so the race detector adds nothing")
 	}
 	path := redistest.FindProgram(t, "REDISLOCK_REQUIRE_PROMTOOL",
-		"promtool not found: apt-get install prometheus, or brew install prometheus", "promtool")
+		"no promtool: apt-get install prometheus, or brew install prometheus", "promtool")
 	out, err := exec.Command(path, args...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 }
