@@ -53,7 +53,8 @@ func TestReadRequestRejectsBadInput(t *testing.T) {
 	}
 	for _, bad := range []string{
 		"PING\r\n", "*x\r\n", "*1\r\n+OK\r\n", "*1\r\n$-1\r\n", "*1\r\n*1\r\n$1\r\na\r\n",
-		"\r\n", "*\r\n", "*1\n", "*1\r\n$-3\r\nabc\r\n", "*99999999999999999999\r\n", "$3\r\nabc\r\n",
+		"\r\n", "*\r\n", "*1\n", "*1\r\n$-3\r\nabc\r\n",
+		"*99999999999999999999\r\n", "$3\r\nabc\r\n",
 		"*1\r\n+0\r\n", "$1\r\n0\r\n", // text that looks like a length
 	} {
 		_, _, err := ReadRequest(bufio.NewReader(strings.NewReader(bad)))
