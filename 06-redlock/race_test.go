@@ -67,7 +67,7 @@ func TestRestartDelayed(t *testing.T) {
 
 			s.At(4).N(2).Crash()
 			b.At(5).TryLock()
-			s.At(36).N(2).Restart(false)
+			s.At(36).N(2).RestartEmpty()
 			b.At(37).TryLock()
 			a.At(40).Unlock()
 		},
@@ -87,7 +87,7 @@ func TestNodeRestartsEmpty(t *testing.T) {
 		Steps: func(s *story.Stage) {
 			a, b := acquireWithBareQuorum(s)
 
-			s.At(4).N(2).Restart(false)
+			s.At(4).N(2).RestartEmpty()
 			b.At(5).TryLock()
 			a.At(20).Unlock()
 		},
@@ -121,7 +121,7 @@ func acquireWithBareQuorum(s *story.Stage) (a, b *story.Actor) {
 	a, b = s.Actor("A"), s.Actor("B")
 	s.N(3).Crash()
 	a.At(1).TryLock()
-	s.At(2).N(3).Restart(true)
+	s.At(2).N(3).Restart()
 	b.At(3).TryLock() // Busy: N3's vote alone is not a quorum.
 	return a, b
 }

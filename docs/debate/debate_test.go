@@ -31,8 +31,7 @@ func TestDelayedRestart(t *testing.T) {
 			w.At(time.Second)
 			nodes[2].Crash()
 			w.At(time.Second + downtime)
-			const withData = false
-			nodes[2].Restart(withData)
+			nodes[2].RestartEmpty()
 			w.At(2*time.Second + downtime)
 			b.acquire()
 			require.Positive(t, b.validity, "N3, N4 and N5 vote for B")

@@ -23,9 +23,8 @@ func TestQuorumOfReachableNodes(t *testing.T) {
 			}
 			ok = acquire(ctx, a.nodes, key, newToken())
 			w.At(10 * time.Second)
-			const withData = true
 			for _, node := range nodes[:3] {
-				node.Restart(withData)
+				node.Restart()
 			}
 			w.At(11 * time.Second)
 			assert.True(t, acquire(ctx, b.nodes, key, newToken()), "B acquires the other three")

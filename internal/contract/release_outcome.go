@@ -116,7 +116,7 @@ var releaseOutcomeCases = []testCase{
 			start := time.Now()
 			assertUnknownOutcome(t, lock.Unlock(ctx))
 			assertWithin(t, start, 3*time.Second)
-			t.server.Restart(withData)
+			t.server.Restart()
 			assertRedisState(t)
 			assert.NoError(t, lock.Unlock(ctx))
 		},

@@ -65,14 +65,13 @@ var deadlineCases = []testCase{
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			refuse := func() { t.server.Refuse(replyLoading) }
-			restart := func() { t.server.Restart(withData) }
 			faults := []struct {
 				start, stop func()
 				cause       string
 			}{
 				{start: t.server.Hang, stop: t.server.Resume, cause: "no reply"},
 				{start: refuse, stop: t.server.Accept, cause: replyLoading},
-				{start: t.server.Crash, stop: restart, cause: "connection refused"},
+				{start: t.server.Crash, stop: t.server.Restart, cause: "connection refused"},
 				{start: a.Partition, stop: a.Heal, cause: "connection refused"},
 			}
 			for _, fault := range faults {
@@ -164,7 +163,7 @@ var deadlineCases = []testCase{
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			restartEmpty := func() {
-				t.server.Restart(withoutData)
+				t.server.RestartEmpty()
 				t.expect(redisKey, noKey)
 			}
 			losses := []struct {

@@ -8,12 +8,8 @@ import (
 	"example.com/redislock/internal/resp"
 )
 
-// Arguments of server.Set and server.Restart.
-const (
-	noTTL       = 0
-	withData    = true
-	withoutData = false
-)
+// noTTL makes server.Set create a key that never expires.
+const noTTL = 0
 
 // server is one Redis, simulated or real, and the faults that it can have. Most methods are
 // documented on sim.Node.
@@ -30,7 +26,8 @@ type server interface {
 	Hang()
 	Resume()
 	Crash()
-	Restart(withData bool)
+	Restart()
+	RestartEmpty()
 	Refuse(reply string) // answers every command with this error, until Accept
 	Accept()
 	ExhaustMemory()

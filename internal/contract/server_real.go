@@ -63,11 +63,9 @@ func (s *realServer) ExhaustMemory()       { s.admin.ConfigSet(ctx, "maxmemory",
 func (s *realServer) RestoreMemory()       { s.admin.ConfigSet(ctx, "maxmemory", "0") }
 func (s *realServer) Slack() time.Duration { return 5 * time.Second }
 
-func (s *realServer) Restart(withData bool) {
-	s.Server.Restart()
-	if !withData {
-		s.admin.FlushAll(ctx)
-	}
+func (s *realServer) RestartEmpty() {
+	s.Restart()
+	s.admin.FlushAll(ctx)
 }
 
 func (s *realServer) Refuse(reply string) {

@@ -133,7 +133,7 @@ func (s *scheduler) nodeSteps() []step {
 	var outages, restarts, emptyRestarts, jumps []step
 	for _, n := range s.w.nodes {
 		if n.down {
-			restarts = append(restarts, s.nodeStep(n, "r", func() { n.Restart(true) }))
+			restarts = append(restarts, s.nodeStep(n, "r", n.Restart))
 		} else if s.budget.Outages > 0 {
 			outages = append(outages, s.nodeStep(n, "x", func() {
 				s.budget.Outages--
@@ -143,7 +143,7 @@ func (s *scheduler) nodeSteps() []step {
 		if s.budget.EmptyRestarts > 0 && len(n.owners) > 0 {
 			emptyRestarts = append(emptyRestarts, s.nodeStep(n, "e", func() {
 				s.budget.EmptyRestarts--
-				n.Restart(false)
+				n.RestartEmpty()
 			}))
 		}
 		if expiry := nextExpiry(n); expiry > 0 && !n.down && s.budget.ClockJumps > 0 {

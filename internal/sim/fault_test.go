@@ -187,7 +187,7 @@ func TestFaults(t *testing.T) {
 			n.Hang()
 			get(b)
 			w.At(7 * sec)
-			n.Restart(true) // The queued GET is lost.
+			n.Restart() // The queued GET is lost.
 		}, `
 			0s B: GET → nil, free
 			0s Redis: hangs
@@ -204,10 +204,10 @@ func TestFaults(t *testing.T) {
 			n.Crash()
 			get(a)
 			w.At(10 * sec)
-			n.Restart(true) // Downtime counts against the TTL.
+			n.Restart() // Downtime counts against the TTL.
 			get(a)
 			w.At(11 * sec)
-			n.Restart(false)
+			n.RestartEmpty()
 			get(a)
 			w.At(time.Minute)
 		}, `
@@ -326,7 +326,7 @@ func TestRestartFlushesScripts(t *testing.T) {
 		script := redis.NewScript("return 1")
 		a.Do(func() { require.NoError(w, script.Load(ctx, a.Redis()).Err()) })
 		a.Do(func() { require.NoError(w, script.EvalSha(ctx, a.Redis(), nil).Err()) })
-		n.Restart(true)
+		n.Restart()
 		a.Do(func() { require.ErrorContains(w, script.EvalSha(ctx, a.Redis(), nil).Err(), "NOSCRIPT") })
 		w.At(sec)
 	})

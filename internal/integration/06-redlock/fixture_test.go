@@ -29,11 +29,8 @@ const (
 	instant = 100 * time.Microsecond
 )
 
-// Arguments of sim.Node's Set and Restart.
-const (
-	noTTL    = 0
-	withData = true
-)
+// noTTL makes sim.Node's Set create a key that never expires.
+const noTTL = 0
 
 // deadlineFor returns the holder's deadline: the send time plus the TTL, minus the drift margin.
 func deadlineFor(sent, ttl time.Duration) time.Duration {

@@ -142,7 +142,7 @@ func TestSlowRollingRestartLosesLock(t *testing.T) {
 			f.At(time.Duration(10*i+1) * time.Minute)
 			n.Crash()
 			f.At(time.Duration(10*i+2) * time.Minute)
-			n.Restart(withData)
+			n.Restart()
 			f.At(time.Duration(10*i+3) * time.Minute)
 		}
 		require.ErrorIs(f, lock.Unlock(ctx), redlock.ErrExpired)
@@ -157,7 +157,7 @@ func TestFastRollingRestartKeepsLock(t *testing.T) {
 			f.At(time.Duration(4*i+1) * time.Minute)
 			n.Crash()
 			f.At(time.Duration(4*i+1)*time.Minute + 5*time.Second)
-			n.Restart(withData)
+			n.Restart()
 			f.At(time.Duration(4*i+3) * time.Minute)
 			require.NoError(f, lock.Context().Err())
 		}

@@ -202,7 +202,7 @@ func (s *schedule) heal(n *sim.Node) {
 		n.Resume()
 	}
 	if s.down[n] {
-		n.Restart(withData)
+		n.Restart()
 	}
 	s.hung[n] = false
 	s.down[n] = false

@@ -23,12 +23,8 @@ const (
 	counterKey = "fence:{lock:order:1}"
 )
 
-// Arguments of sim.Node's Set and Restart.
-const (
-	noTTL       = 0
-	withData    = true
-	withoutData = false
-)
+// noTTL makes sim.Node's Set create a key that never expires.
+const noTTL = 0
 
 // longTimeout lets an attempt survive a pause between its two rounds.
 var longTimeout = failover.WithRequestTimeout(10 * time.Second)

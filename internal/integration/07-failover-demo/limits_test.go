@@ -32,13 +32,13 @@ func TestLostCountersMustBeRestored(t *testing.T) {
 			require.True(w, clientB.Write(stock, 99, last))
 		}
 		for _, n := range f.nodes[:3] {
-			n.Restart(withoutData)
+			n.RestartEmpty()
 		}
 		w.At(w.Now() + time.Minute)
 		token := nextToken()
 		require.LessOrEqual(w, token, int64(4))
 		for _, n := range f.nodes {
-			n.Restart(withoutData)
+			n.RestartEmpty()
 		}
 		w.At(w.Now() + time.Minute)
 		token = nextToken()
@@ -65,9 +65,9 @@ func TestEmptyRestartDuplicatesToken(t *testing.T) {
 		lockA, err := a.TryLock(ctx, "order:1", ttl) // on N1, N2 and N3
 		require.NoError(w, err)
 		w.At(time.Second)
-		f.nodes[2].Restart(withoutData)
-		f.nodes[3].Restart(withData)
-		f.nodes[4].Restart(withData)
+		f.nodes[2].RestartEmpty()
+		f.nodes[3].Restart()
+		f.nodes[4].Restart()
 		w.At(2 * time.Second)
 		lockB, err := b.TryLock(ctx, "order:1", ttl) // on N3, N4 and N5
 		require.NoError(w, err)
@@ -92,7 +92,7 @@ func TestLostCountersReissueOldToken(t *testing.T) {
 		require.True(w, clientA.Write(stock, 99, old.Fence()))
 		require.NoError(w, old.Unlock(ctx))
 		for _, n := range f.nodes {
-			n.Restart(withoutData)
+			n.RestartEmpty()
 		}
 		w.At(time.Minute)
 		lock, err := b.TryLock(ctx, "order:1", ttl)
@@ -126,8 +126,8 @@ func TestOvertakenHolderHasStaleToken(t *testing.T) {
 		w.At(2 * time.Second)
 		require.Nil(w, lockA)
 		f.nodes[2].JumpClock(time.Minute)
-		f.nodes[3].Restart(withData)
-		f.nodes[4].Restart(withData)
+		f.nodes[3].Restart()
+		f.nodes[4].Restart()
 		lockB, errB := b.TryLock(ctx, "order:1", ttl) // on N3, N4 and N5
 		require.NoError(w, errB)
 		require.True(w, clientB.Write(stock, 99, lockB.Fence()))

@@ -106,7 +106,7 @@ func runRandomSchedule(t *testing.T, seed uint64) (acquired, failed int) {
 				a.client.Resume()
 			}
 			for _, n := range minority {
-				f.nodes[n].Restart(withData)
+				f.nodes[n].Restart()
 			}
 			time.Sleep(time.Second)
 		}

@@ -37,7 +37,7 @@ func TestTokenIsWrittenBack(t *testing.T) {
 				require.NoError(w, err)
 				_ = lock.Unlock(ctx)
 				for _, n := range down {
-					n.Restart(withData)
+					n.Restart()
 				}
 				w.At(w.Now() + time.Minute)
 				return lock.Fence()
@@ -80,8 +80,8 @@ func overlapAtN3(w *sim.World) *overlap {
 		}
 	})
 	n3.JumpClock(time.Minute)
-	n4.Restart(withData)
-	n5.Restart(withData)
+	n4.Restart()
+	n5.Restart()
 	_, b := s.newClient("B", longTimeout)
 	lock, err := b.TryLock(ctx, "order:1", ttl)
 	require.NoError(w, err)

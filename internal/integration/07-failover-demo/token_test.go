@@ -40,7 +40,7 @@ func TestTokensIncreaseAcrossQuorums(t *testing.T) {
 			last = lock.Fence()
 			_ = lock.Unlock(ctx)
 			for _, n := range down {
-				n.Restart(withData)
+				n.Restart()
 			}
 			time.Sleep(time.Minute) // let leftover keys expire
 		}
@@ -143,7 +143,7 @@ func TestMinorityIssuesNoToken(t *testing.T) {
 			n.Crash()
 		}
 		for _, n := range f.nodes[2:] {
-			n.Restart(withData)
+			n.Restart()
 		}
 		lock, err := b.TryLock(ctx, "order:1", ttl)
 		require.NoError(w, err)
