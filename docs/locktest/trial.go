@@ -97,7 +97,7 @@ func (tr *trial) simulate(w *sim.World) {
 func (tr *trial) faultPoint() resp.Match {
 	sent := 0
 	return func(args []string) bool {
-		if resp.Setup(args) {
+		if resp.IsSetup(args) {
 			return false
 		}
 		sent++

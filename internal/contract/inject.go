@@ -76,7 +76,7 @@ func (c *client) delayNext(m resp.Match, d time.Duration, f func()) {
 // addHook installs a go-redis hook for every command except the connection handshake.
 func (c *client) addHook(hook sim.HookFunc) {
 	filtered := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-		if resp.Setup([]string{cmd.Name()}) {
+		if resp.IsSetup([]string{cmd.Name()}) {
 			return next(ctx, cmd)
 		}
 		return hook(ctx, cmd, next)

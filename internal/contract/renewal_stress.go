@@ -16,7 +16,7 @@ import (
 )
 
 // RunStress runs the stress cases of a lock that renews its lease, at the size that
-// $REDISLOCK_LONG selects (see [sim.Long]). [RunRenewal] includes them, but a chapter's tests
+// $REDISLOCK_LONG selects (see [sim.LongRunSize]). [RunRenewal] includes them, but a chapter's tests
 // normally run without that variable, at the smallest size.
 func RunStress(t *testing.T, ch locks.Chapter) {
 	t.Helper()
@@ -50,7 +50,7 @@ var stressCases = []testCase{
 		only: wallClock,
 		run: func(t *fixture) {
 			const workers = 4
-			attempts := max(scaled(200, 100), sim.Long(10_000))
+			attempts := max(scaled(200, 100), sim.LongRunSize(10_000))
 			var wg sync.WaitGroup
 			for range workers {
 				wg.Go(func() { acquireAtDeadline(t, attempts/workers) })
@@ -76,7 +76,7 @@ func measureLoad(t *fixture, outage errorReply) load {
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	clients := max(100, sim.Long(1000))
+	clients := max(100, sim.LongRunSize(1000))
 	var leases []locks.Lease
 	for i := range clients {
 		lock, err := locker.TryLock(ctx, fmt.Sprint("lease:", i), ttl)

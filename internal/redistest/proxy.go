@@ -222,13 +222,13 @@ type requestPlan struct {
 
 // planRequest records a request and decides which faults apply to it.
 func (p *Proxy) planRequest(args []string) requestPlan {
-	if resp.Setup(args) {
+	if resp.IsSetup(args) {
 		return requestPlan{}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.requests = append(p.requests, resp.Name(args))
-	rule := resp.Fire(p.rules, args, resp.LoseRequest, resp.LoseReply, resp.DeliverLate)
+	rule := resp.ConsumeRule(p.rules, args, resp.LoseRequest, resp.LoseReply, resp.DeliverLate)
 	if rule.Fault == 0 { // no rule matches
 		return requestPlan{refusal: p.refusal, delay: p.delay}
 	}

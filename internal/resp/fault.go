@@ -23,9 +23,9 @@ type Rule[L any] struct {
 	Late  L
 }
 
-// Fire finds the first rule that matches the request and has one of the faults, decrements its
-// Times, and returns it. It returns the zero Rule if there is none.
-func Fire[L any](rules []Rule[L], args []string, faults ...Fault) Rule[L] {
+// ConsumeRule finds the first rule that matches the request and has one of the faults, decrements
+// its Times, and returns it. It returns the zero Rule if there is none.
+func ConsumeRule[L any](rules []Rule[L], args []string, faults ...Fault) Rule[L] {
 	for i, r := range rules {
 		if r.Times > 0 && slices.Contains(faults, r.Fault) && r.Match(args) {
 			rules[i].Times--

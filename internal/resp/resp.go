@@ -76,9 +76,9 @@ var (
 )
 
 // Any matches every request except connection setup.
-func Any(args []string) bool { return !Setup(args) }
+func Any(args []string) bool { return !IsSetup(args) }
 
-// Setup matches the commands with which go-redis sets up and maintains a connection. Fault rules
+// IsSetup matches the commands with which go-redis sets up and maintains a connection. Fault rules
 // and histories ignore them.
-var Setup = Named("HELLO", "AUTH", "CLIENT", "SELECT", "PING", "READONLY", "COMMAND", "INFO",
+var IsSetup = Named("HELLO", "AUTH", "CLIENT", "SELECT", "PING", "READONLY", "COMMAND", "INFO",
 	"SUBSCRIBE", "UNSUBSCRIBE")

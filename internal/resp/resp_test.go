@@ -81,21 +81,21 @@ func TestName(t *testing.T) {
 // Each request belongs to exactly one matcher, and Any excludes only connection setup.
 func TestMatches(t *testing.T) {
 	matchers := map[string]Match{
-		"Acquires": Acquires, "Releases": Releases, "Extends": Extends, "Setup": Setup,
+		"Acquires": Acquires, "Releases": Releases, "Extends": Extends, "IsSetup": IsSetup,
 	}
 	script := func(name string) []string { return []string{"EVAL", "-- " + name} }
 	requestsByMatcher := map[string][][]string{
 		"Acquires": {{"SETNX"}, {"SET"}, {"set"}, script("acquire")},
 		"Releases": {{"DEL"}, {"DELEX"}, script("release")},
 		"Extends":  {{"EXPIRE"}, {"PEXPIRE"}, script("extend")},
-		"Setup":    {{"HELLO"}, {"CLIENT", "SETINFO"}, {"PING"}},
+		"IsSetup":  {{"HELLO"}, {"CLIENT", "SETINFO"}, {"PING"}},
 	}
 	for want, requests := range requestsByMatcher {
 		for _, args := range requests {
 			for name, match := range matchers {
 				require.Equal(t, name == want, match(args), "%s(%q)", name, args)
 			}
-			require.Equal(t, want != "Setup", Any(args), "Any(%q)", args)
+			require.Equal(t, want != "IsSetup", Any(args), "Any(%q)", args)
 		}
 	}
 }

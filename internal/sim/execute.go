@@ -28,7 +28,7 @@ func (n *Node) receive(r *request) {
 		r.conn.fail(io.EOF)
 	case n.hung:
 		n.backlog = append(n.backlog, r)
-	case resp.Setup(r.args):
+	case resp.IsSetup(r.args):
 		r.conn.deliver(n.dispatch(r))
 	case r.loseReply:
 		n.execute(r)
@@ -68,7 +68,7 @@ func (n *Node) execute(r *request) string {
 
 // dispatch passes a request to miniredis and returns the RESP reply.
 func (n *Node) dispatch(r *request) string {
-	if n.errorReply != "" && !resp.Setup(r.args) {
+	if n.errorReply != "" && !resp.IsSetup(r.args) {
 		return proto.Error(n.errorReply)
 	}
 	if r.name() == "SUBSCRIBE" {

@@ -46,7 +46,7 @@ func (r *request) key() string {
 // send takes a request to its node, subject to the client's fault rules. It runs inside go-redis's
 // call of Write, and blocks while the client is paused.
 func (c *Client) send(r *request) error {
-	if !resp.Setup(r.args) {
+	if !resp.IsSetup(r.args) {
 		c.waitWhilePaused()
 		if r.conn.writeTimedOut() {
 			return os.ErrDeadlineExceeded
@@ -82,7 +82,7 @@ func (c *Client) transmit(r *request) {
 	if r.conn.err != nil || c.w.ended {
 		return
 	}
-	if resp.Setup(r.args) {
+	if resp.IsSetup(r.args) {
 		r.conn.node.receive(r)
 		return
 	}
@@ -91,7 +91,7 @@ func (c *Client) transmit(r *request) {
 		r.conn.fail(io.EOF)
 		return
 	}
-	if late := resp.Fire(c.rules, r.args, resp.DeliverLate).Late; late != nil {
+	if late := resp.ConsumeRule(c.rules, r.args, resp.DeliverLate).Late; late != nil {
 		c.recordFault(r.name() + " is delayed")
 		late.request = r
 		return
@@ -109,7 +109,7 @@ func (c *Client) transmit(r *request) {
 
 // consumeRule reports whether a rule injects the fault into r, and counts that use.
 func (c *Client) consumeRule(f resp.Fault, r *request) bool {
-	return resp.Fire(c.rules, r.args, f).Fault == f
+	return resp.ConsumeRule(c.rules, r.args, f).Fault == f
 }
 
 func (c *Client) pauseIfRule(f resp.Fault, when string, r *request) {

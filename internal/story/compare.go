@@ -29,8 +29,8 @@ type Variant struct {
 func Compare(t *testing.T, c Comparison) {
 	t.Helper()
 	wrong, right := c.runWith(t, "04")
-	wrong.save(t, c.Dir, "breaks")
-	right.save(t, c.Dir, "holds")
+	wrong.save(t, c.Dir, "wrong")
+	right.save(t, c.Dir, "right")
 	if t.Failed() {
 		return
 	}

@@ -38,7 +38,7 @@ type originTracker struct {
 // watch installs a hook that tracks the commands sent by the chapter in dir.
 func (o *originTracker) watch(c *sim.Client, dir string) {
 	hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-		if !resp.Setup([]string{cmd.Name()}) {
+		if !resp.IsSetup([]string{cmd.Name()}) {
 			sender := caller(dir)
 			if cmd.Name() == "eval" {
 				sender = origin{script: cmd.Args()[1].(string)}

@@ -142,7 +142,7 @@ func TestInterleavingsOfTheCompleteLock(t *testing.T) {
 }
 
 func skipUnlessLong(t *testing.T) {
-	if sim.Long(1) == 0 { // an exhaustive search cannot be scaled down, so 0.1 skips it too
+	if sim.LongRunSize(1) == 0 { // an exhaustive search cannot be scaled down, so 0.1 skips it too
 		t.Skip("takes a minute; set REDISLOCK_LONG=1 to run it")
 	}
 }

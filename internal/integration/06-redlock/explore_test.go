@@ -12,7 +12,7 @@ import (
 // the shortest ones. Package sim searches a simplified quorum lock exhaustively.
 func TestExplore(t *testing.T) {
 	skipIfShort(t)
-	limit := max(500, sim.Long(20_000))
+	limit := max(500, sim.LongRunSize(20_000))
 	t.Run("a node crashes", func(t *testing.T) {
 		modelcheck.Run(t, modelcheck.Search{
 			Lock:         locks.Redlock,

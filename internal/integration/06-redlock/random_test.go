@@ -26,7 +26,7 @@ func TestRandomFaultsKeepLeasesValid(t *testing.T) {
 	if sim.RaceDetector {
 		seeds = 5
 	}
-	seeds = max(seeds, sim.Long(500))
+	seeds = max(seeds, sim.LongRunSize(500))
 	total := sim.Once(t, func() *successes {
 		total := &successes{}
 		for seed := range seeds {

@@ -25,7 +25,7 @@ func TestRandomFaultsKeepTokensOrdered(t *testing.T) {
 	if sim.RaceDetector {
 		seeds = 5
 	}
-	seeds = max(seeds, sim.Long(300))
+	seeds = max(seeds, sim.LongRunSize(300))
 	type tally struct{ acquired, failed int }
 	total := sim.Once(t, func() (total tally) {
 		for seed := range seeds {

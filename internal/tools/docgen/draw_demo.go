@@ -12,7 +12,7 @@ import (
 //	2 failover      -    +83
 var (
 	demoHeaderLine = regexp.MustCompile(`(?m)^ {8,}\d\d( {2,}\d\d)*$`)
-	demoResultLine = regexp.MustCompile(`(?m)^(\d \S.*?)((?: {2,}(?:safe|holds|failed|-|\+\d+))+)$`)
+	demoResultLine = regexp.MustCompile(`(?m)^(\d \S.*?)((?: {2,}(?:safe|failed|-|\+\d+))+)$`)
 )
 
 type demoTable struct {
@@ -66,7 +66,7 @@ func (d demoTable) draw(t theme) string {
 
 func demoCell(result string, t theme) (label, color, fill string) {
 	switch result {
-	case "safe", "holds":
+	case "safe":
 		return "✓", white, green
 	case "-":
 		return "–", t.muted, t.surface

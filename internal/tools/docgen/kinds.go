@@ -18,7 +18,7 @@ type kind struct {
 
 const (
 	codeUsage     = "code PATH#name[,Type.Method] [body | lua | sql | from STATEMENT]"
-	scenarioUsage = "TestName LOCK [until 31s]" // LOCK is a number; in docs/around, breaks or holds
+	scenarioUsage = "TestName LOCK [until 31s]" // LOCK is a number; in docs/around, wrong or right
 	pictureUsage  = "picture demo, or picture race|terminal " + scenarioUsage
 )
 

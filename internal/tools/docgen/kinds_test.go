@@ -25,7 +25,7 @@ func newTestGenerator(t *testing.T, files source.Files) *generator {
 		result("TestLateDel", "01-one", sim.Stuck),
 		result("TestLateDel", "02-two", sim.Safe),
 	}
-	g.records[aroundDir] = []sim.Record{result("TestSale", "breaks", "sold twice")}
+	g.records[aroundDir] = []sim.Record{result("TestSale", "wrong", "sold twice")}
 	return g
 }
 
@@ -38,9 +38,9 @@ func renderMarker(g *generator, marker string) (string, error) {
 func TestTimelineSelectsScenarioAndLock(t *testing.T) {
 	g := newTestGenerator(t, nil)
 	for args, want := range map[string]string{
-		"TestLateDel 01":  "TestLateDel with 01-one",
-		"TestMutex 00":    "TestMutex with 00-local-mutex",
-		"TestSale breaks": "sold twice: TestSale with breaks",
+		"TestLateDel 01": "TestLateDel with 01-one",
+		"TestMutex 00":   "TestMutex with 00-local-mutex",
+		"TestSale wrong": "sold twice: TestSale with wrong",
 	} {
 		got, err := renderMarker(g, "timeline "+args)
 		require.NoError(t, err)
