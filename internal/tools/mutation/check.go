@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -13,17 +14,36 @@ import (
 	"example.com/redislock/internal/tools/textdiff"
 )
 
-// Check verifies that each listed test passes without its mutation and fails with it.
-func Check(r *repo.Repo, ch repo.Chapter, out io.Writer) error {
-	mutations, err := List(r, ch)
-	if err != nil {
-		return err
+// Scope says which of a chapter's tests run with each mutation.
+type Scope int
+
+const (
+	// AllTests also verifies that exactly the listed tests fail. That reveals a test that no
+	// longer notices a bug, even if another test still does.
+	AllTests Scope = iota
+	// RequiredTests runs only the tests in Mutation.Fails, which is quicker.
+	RequiredTests
+)
+
+// runFlag selects the tests to run with the given mutations.
+func (s Scope) runFlag(mutations ...Mutation) string {
+	if s == AllTests {
+		return "-run=^Test" // not the examples, which can panic on an error
 	}
 	var tests []string
 	for _, m := range mutations {
 		tests = append(tests, m.Fails...)
 	}
-	baseline, err := testWith(r, ch, ch.Code, gotest.RunFlag(tests...))
+	return gotest.RunFlag(tests...)
+}
+
+// Check verifies that the chapter's tests pass without a mutation, and fail as listed with each.
+func Check(r *repo.Repo, ch repo.Chapter, scope Scope, out io.Writer) error {
+	mutations, err := List(r, ch)
+	if err != nil {
+		return err
+	}
+	baseline, err := testWith(r, ch, ch.Code, scope.runFlag(mutations...))
 	if err != nil {
 		return err
 	}
@@ -34,17 +54,36 @@ func Check(r *repo.Repo, ch repo.Chapter, out io.Writer) error {
 	var errs []error
 	for i, m := range mutations {
 		title := fmt.Sprintf("chapter %s, mutation %d (%s)", ch.Number, i+1, m.Decl)
-		mutant, err := m.Apply(ch.Code)
-		if err == nil {
-			_, err = expectFailures(r, ch, mutant, m.Fails)
-		}
-		if err != nil {
+		if err := m.check(r, ch, scope); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", title, err))
 			continue
 		}
 		fmt.Fprintf(out, "%s is caught by\n%s", title, term.Wrap(strings.Join(m.Fails, ", "), "  "))
 	}
 	return errors.Join(errs...)
+}
+
+func (m Mutation) check(r *repo.Repo, ch repo.Chapter, scope Scope) error {
+	mutant, err := m.Apply(ch.Code)
+	if err != nil {
+		return err
+	}
+	result, err := testWith(r, ch, mutant.Code, scope.runFlag(m))
+	if err != nil {
+		return err
+	}
+	if err := requireFailures(result, m.Fails); err != nil {
+		return err
+	}
+	if scope == RequiredTests {
+		return nil
+	}
+	others := otherFailures(result, m.Fails)
+	if !slices.Equal(others, slices.Sorted(slices.Values(m.Also))) {
+		return fmt.Errorf("the other tests that fail have changed\n  listed: also %s\n  now:    also %s",
+			strings.Join(m.Also, " "), strings.Join(others, " "))
+	}
+	return nil
 }
 
 // Show prints the diff of a chapter's nth mutation, the output of the first test that it breaks,
@@ -66,30 +105,48 @@ func Show(r *repo.Repo, ch repo.Chapter, n int, out io.Writer, pen term.Pen) err
 	fmt.Fprintln(out, pen.Bold(m.Decl+" in "+ch.Dir+"/"+mutant.File))
 	textdiff.Render(out, mutant.Diff, pen)
 
-	output, err := expectFailures(r, ch, mutant, m.Fails[:1])
+	result, err := testWith(r, ch, mutant.Code, gotest.RunFlag(m.Fails[0]))
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "\n%s\n%s", output, pen.Bold(term.Wrap(m.Effect, "")))
+	if err := requireFailures(result, m.Fails[:1]); err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "\n%s\n%s", result.Output, pen.Bold(term.Wrap(m.Effect, "")))
 	fmt.Fprint(out, term.Wrap(m.Fails[0]+" caught the mutation. Your files are unchanged.", ""))
 	return nil
 }
 
-// expectFailures returns the tests' output, or an error unless every one of them fails.
-func expectFailures(r *repo.Repo, ch repo.Chapter, mutant Mutant, tests []string) (string, error) {
-	result, err := testWith(r, ch, mutant.Code, gotest.RunFlag(tests...))
-	switch {
-	case err != nil:
-		return "", err
-	case !result.Built():
-		return "", fmt.Errorf("the mutated lock does not compile:\n%s", result.Output)
-	case result.Panicked():
-		return "", fmt.Errorf("the tests panic instead of failing:\n%s", result.Output)
+// requireFailures returns an error unless every one of the tests ran and failed.
+func requireFailures(result gotest.Result, tests []string) error {
+	if !result.Built() {
+		return fmt.Errorf("the mutated lock does not compile:\n%s", result.Output)
+	}
+	if result.Panicked() {
+		return fmt.Errorf("the tests panic instead of failing:\n%s", result.Output)
 	}
 	for _, test := range tests {
 		if !slices.Contains(result.FailedTests(), test) {
-			return "", fmt.Errorf("not caught: %s passes, or is not a test of %s", test, ch.Dir)
+			return fmt.Errorf("not caught: %s passes, or is not one of the chapter's tests", test)
 		}
 	}
-	return result.Output, nil
+	return nil
+}
+
+// otherFailures returns the sorted top-level tests that failed, except those that contain one of
+// the required tests.
+func otherFailures(result gotest.Result, required []string) []string {
+	others := map[string]bool{}
+	for _, test := range result.FailedTests() {
+		others[topLevel(test)] = true
+	}
+	for _, test := range required {
+		delete(others, topLevel(test))
+	}
+	return slices.Sorted(maps.Keys(others))
+}
+
+func topLevel(test string) string {
+	name, _, _ := strings.Cut(test, "/")
+	return name
 }

@@ -1,6 +1,7 @@
 package mutation
 
 import (
+	"io"
 	"maps"
 	"os"
 	"strings"
@@ -59,7 +60,7 @@ func TestCheckAndShow(t *testing.T) {
 	var out strings.Builder
 	ch := r.Chapters[0]
 
-	err := Check(r, ch, &out)
+	err := Check(r, ch, RequiredTests, &out)
 	assert.Equal(t, "chapter 01, mutation 1 (Two) is caught by\n  TestTwo\n", out.String())
 	assert.ErrorContains(t, err, "mutation 2 (Two): not caught")
 	assert.ErrorContains(t, err, "mutation 3 (Two): not caught")
@@ -71,7 +72,30 @@ func TestCheckAndShow(t *testing.T) {
 	assert.ErrorContains(t, Show(r, ch, 6, &out, term.NoColour), "has mutations 1 to 5")
 
 	ch.Code["lock.go"] = strings.Replace(ch.Code["lock.go"], "return 2", "return 22", 1)
-	assert.ErrorContains(t, Check(r, ch, &out), "fails even without a mutation")
+	assert.ErrorContains(t, Check(r, ch, RequiredTests, &out), "fails even without a mutation")
+}
+
+func TestAllTestsMustFailExactlyAsListed(t *testing.T) {
+	const breaksBoth = "in Two\n- return 2\n+ return 3\nfails TestTwo\neffect Two is wrong.\n"
+	r := compilableRepo(t, source.Files{
+		"01-one/b_test.go": `package one
+
+import "testing"
+
+func TestEven(t *testing.T) { t.Run("two", func(t *testing.T) { if Two()%2 != 0 { t.Fail() } }) }
+`,
+		mutationsFile: breaksBoth + "also TestEven\n\n" +
+			breaksBoth + "\n" +
+			breaksBoth + "also TestEven TestOne\n",
+	})
+	ch := r.Chapters[0]
+	assert.NoError(t, Check(r, ch, RequiredTests, io.Discard))
+
+	err := Check(r, ch, AllTests, io.Discard)
+	require.Error(t, err)
+	assert.NotContains(t, err.Error(), "mutation 1")
+	assert.ErrorContains(t, err, "mutation 2 (Two): the other tests that fail have changed")
+	assert.ErrorContains(t, err, "listed: also TestEven TestOne\n  now:    also TestEven")
 }
 
 func TestGoCommandErrorIsNotATestFailure(t *testing.T) {

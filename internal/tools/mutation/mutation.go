@@ -23,11 +23,13 @@ import (
 //	- context.WithoutCancel(ctx)
 //	+ ctx
 //	fails TestUnlockAfterCancel
+//	also TestDoReleasesAfterCancel
 //	effect Unlock sends nothing, and the key stays until it expires.
 type Mutation struct {
 	Decl     string   // the declaration to change
 	Old, New []string // whole or partial lines, without indentation; no New deletes Old
 	Fails    []string // tests or subtests that must fail, the most instructive first
+	Also     []string // all other tests that fail, without their subtests
 	Effect   string
 }
 
@@ -41,7 +43,7 @@ type Mutant struct {
 // List reads a chapter's mutations.
 func List(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
 	required := []string{"in", "-", "fails", "effect"}
-	entries, err := readEntries(r, ch.Dir+"/testdata/mutations.txt", required, []string{"+"})
+	entries, err := readEntries(r, ch.Dir+"/testdata/mutations.txt", required, []string{"+", "also"})
 	if err != nil {
 		return nil, err
 	}
@@ -52,6 +54,7 @@ func List(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
 			Old:    e["-"],
 			New:    e["+"],
 			Fails:  strings.Fields(e.text("fails")),
+			Also:   strings.Fields(e.text("also")),
 			Effect: e.text("effect"),
 		})
 	}

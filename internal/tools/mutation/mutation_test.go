@@ -1,13 +1,16 @@
 package mutation
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/term"
 	"example.com/redislock/internal/tools/repo/repotest"
 	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/textdiff"
 )
 
 const mutationsFile = "01-one/testdata/mutations.txt"
@@ -54,13 +57,14 @@ func TestApplyErrors(t *testing.T) {
 }
 
 func TestList(t *testing.T) {
-	const valid = "# comment\nin New\n- 1\n+ 2\nfails TestA TestB/c\neffect It\n  fails.\n \n"
+	const valid = "# comment\nin New\n- 1\n+ 2\nfails TestA TestB/c\nalso TestC\n" +
+		"effect It\n  fails.\n \n"
 	r := repotest.New(t, source.Files{mutationsFile: valid})
 	got, err := List(r, r.Chapters[0])
 	require.NoError(t, err)
 	assert.Equal(t, []Mutation{{
 		Decl: "New", Old: []string{"1"}, New: []string{"2"},
-		Fails: []string{"TestA", "TestB/c"}, Effect: "It fails.",
+		Fails: []string{"TestA", "TestB/c"}, Also: []string{"TestC"}, Effect: "It fails.",
 	}}, got)
 
 	for text, want := range map[string]string{
@@ -83,8 +87,12 @@ func TestEveryListedMutationApplies(t *testing.T) {
 		require.NoError(t, err)
 		assert.GreaterOrEqual(t, len(mutations), 3, ch.Dir)
 		for i, m := range mutations {
-			_, err := m.Apply(ch.Code)
+			mutant, err := m.Apply(ch.Code)
 			assert.NoError(t, err, "%s, mutation %d", ch.Dir, i+1)
+
+			var shown strings.Builder
+			textdiff.Render(&shown, mutant.Diff, term.NoColour)
+			assert.Empty(t, term.TooWide(shown.String()+term.Wrap(m.Effect, "")))
 		}
 	}
 }
