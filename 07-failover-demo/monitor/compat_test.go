@@ -3,8 +3,8 @@ package monitor_test
 import (
 	"testing"
 
-	old04 "example.com/redislock/internal/integration/compat/testdata/released/04-watchdog"
-	oldfair "example.com/redislock/internal/integration/compat/testdata/released/e31c5a0/fair"
+	old04 "example.com/redislock/internal/integration/backward-compat/testdata/released/04-watchdog"
+	oldfair "example.com/redislock/internal/integration/backward-compat/testdata/released/e31c5a0/fair"
 )
 
 // A service may update its copy of the monitor and keep its copy of the lock.

@@ -173,7 +173,7 @@ func TestPage(t *testing.T) {
 				b.open(fmt.Sprintf("%s#%d/%s", page, i+1, breaking[0]))
 				b.waitForText("#verdict h3", "This schedule breaks it")
 				b.waitForText("#verdict code:last-child",
-					fmt.Sprintf("go test -v ./internal/game/record -run TestWay -way=%d/%s", i+1,
+					fmt.Sprintf("go test -v ./internal/game/levelgen -run TestWay -way=%d/%s", i+1,
 						breaking[0]))
 				b.click("#verdict .main") // "Try it yourself"
 				b.waitFor("schedule === '' && levelNumber === %v", i+1)

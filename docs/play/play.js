@@ -309,7 +309,7 @@ function sharePanel() {
     paragraph("This schedule:"),
     element("code", "", `${page}#${id}`),
     paragraph("Run it against the real lock:"),
-    element("code", "", `go test -v ./internal/game/record -run TestWay -way=${id}`),
+    element("code", "", `go test -v ./internal/game/levelgen -run TestWay -way=${id}`),
   );
 }
 

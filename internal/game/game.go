@@ -1,7 +1,7 @@
 // Package game defines the recorded levels of "Break this lock", in which the player schedules two
 // clients of a lock.
 //
-// Package record runs every schedule against the real locks and writes docs/play/levels.js. The web
+// Package levelgen runs every schedule against the real locks and writes docs/play/levels.js. The web
 // page and the terminal version only read that file; neither contains any locking logic.
 //
 // A schedule is a string with one letter per move, such as "AAtBA". A and B advance that client,

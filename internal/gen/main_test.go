@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 // TestMain turns the test binary into the program itself when genCommand starts it.
@@ -62,7 +62,7 @@ func TestBreakitIsAnAliasOfMutate(t *testing.T) {
 }
 
 func TestCheckAlsoChecksLinks(t *testing.T) {
-	r := repotest.New(t, source.Files{"Makefile": "", ".ci/run": "", "a.md": "[a](nowhere)\n"})
+	r := repotest.New(t, gosource.Files{"Makefile": "", ".ci/run": "", "a.md": "[a](nowhere)\n"})
 	t.Chdir(r.Root)
 	require.EqualError(t, run([]string{"-check"}), "a.md:1: broken link nowhere")
 }

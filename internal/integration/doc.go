@@ -12,7 +12,7 @@
 // Mostly in virtual time or on miniredis:
 //
 //	NN-chapter           corner cases and model checking for one lock
-//	compat               compatibility with released versions
+//	backward-compat      compatibility with released versions
 //	password-leaks       no password appears in errors or logs
 //
 // A test is skipped if its server is not installed. REDISLOCK_LONG=1 enables the slow tests.

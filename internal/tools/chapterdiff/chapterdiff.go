@@ -8,19 +8,19 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 	"example.com/redislock/internal/tools/textdiff"
 )
 
 // Show prints what a chapter changes in the lock that it builds on, starting with the files
 // that contain its fix. Other new files are only listed, because they read better in an editor.
 func Show(r *repo.Repo, d repo.Derivation, out io.Writer, pen term.Pen) error {
-	base, err := source.ReadPackage(r.Path(d.Base))
+	base, err := gosource.ReadPackage(r.Path(d.Base))
 	if err != nil {
 		return err
 	}
-	code, err := source.ReadPackage(r.Path(d.Dir))
+	code, err := gosource.ReadPackage(r.Path(d.Dir))
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ type filePair struct {
 }
 
 // pairFiles matches the files of two packages by name, and hides the change of package name.
-func pairFiles(beforeDir, afterDir string, before, after source.Files) []filePair {
+func pairFiles(beforeDir, afterDir string, before, after gosource.Files) []filePair {
 	names := append(before.Names(), after.Names()...)
 	slices.Sort(names)
 	var pairs []filePair
@@ -95,7 +95,7 @@ func pairFiles(beforeDir, afterDir string, before, after source.Files) []filePai
 		case after[name] == "":
 			pair.after.Name = "(removed)"
 		default:
-			pair.before.Text = source.RenamePackage(before[name], source.PackageName(after[name]))
+			pair.before.Text = gosource.RenamePackage(before[name], gosource.PackageName(after[name]))
 		}
 		pairs = append(pairs, pair)
 	}

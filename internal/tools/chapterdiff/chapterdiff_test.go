@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 func diffOf(t *testing.T, r *repo.Repo, d repo.Derivation) string {
@@ -20,7 +20,7 @@ func diffOf(t *testing.T, r *repo.Repo, d repo.Derivation) string {
 }
 
 func TestDiffHidesMovesAndThePackageName(t *testing.T) {
-	r := repotest.New(t, source.Files{
+	r := repotest.New(t, gosource.Files{
 		"02-two/lock.go":  "package two\n\nfunc New() int { return 1 }\n",
 		"01-one/old.go":   "package one\n\nfunc deleted() {}\n\n// Before.\nfunc moved() {}\n",
 		"02-two/other.go": "package two\n\n// After.\nfunc moved() {}\n",
@@ -33,7 +33,7 @@ func TestDiffHidesMovesAndThePackageName(t *testing.T) {
 }
 
 func TestDiffComparesWithTheBaseAndStartsWithTheFix(t *testing.T) {
-	r := repotest.New(t, source.Files{
+	r := repotest.New(t, gosource.Files{
 		"03-three/lock.go": "package three\n\nfunc New() int { return 3 }\n",
 		"03-three/z.go":    "package three\n\nfunc fix() {}\n",
 	})
@@ -48,7 +48,7 @@ func TestEveryChaptersDiffStartsWithItsFix(t *testing.T) {
 			continue
 		}
 		output := diffOf(t, r, d)
-		assert.Equal(t, "+++ "+d.Dir+"/"+d.Fix[0], source.Lines(output)[1])
+		assert.Equal(t, "+++ "+d.Dir+"/"+d.Fix[0], gosource.Lines(output)[1])
 		assert.Empty(t, term.TooWide(output))
 	}
 }

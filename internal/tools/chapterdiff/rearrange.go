@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // fileHeader matches a formatted Go file up to the end of its imports.
@@ -26,7 +26,7 @@ type place struct {
 
 // rearrange moves each declaration of code to the place that it has in layout, so that a diff
 // between the two shows no moved code.
-func rearrange(code, layout source.Files) (source.Files, error) {
+func rearrange(code, layout gosource.Files) (gosource.Files, error) {
 	layoutChunks, err := splitIntoChunks(layout)
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func rearrange(code, layout source.Files) (source.Files, error) {
 	}
 	slices.SortStableFunc(chunks, func(a, b chunk) int { return a.index - b.index })
 
-	result := source.Files{}
+	result := gosource.Files{}
 	for name, text := range code {
 		if fileHeader.FindString(text) == text { // no declarations, as in doc.go
 			result[name] = text
@@ -66,11 +66,11 @@ func rearrange(code, layout source.Files) (source.Files, error) {
 	return result, nil
 }
 
-func splitIntoChunks(code source.Files) ([]chunk, error) {
+func splitIntoChunks(code gosource.Files) ([]chunk, error) {
 	var all []chunk
 	for _, name := range code.Names() {
 		text := code[name]
-		decls, err := source.Files{name: text}.Decls()
+		decls, err := gosource.Files{name: text}.Decls()
 		if err != nil {
 			return nil, err
 		}

@@ -13,8 +13,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 	"example.com/redislock/internal/tools/textdiff"
 )
 
@@ -36,7 +36,7 @@ func main() {
 
 // run works in the current directory, which must be the root of the repository.
 func run(from string, accept bool) error {
-	recorded, err := source.ReadText(differencesFile)
+	recorded, err := gosource.ReadText(differencesFile)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // A sourceFile is a Go file, split for comparison.
@@ -21,7 +21,7 @@ type sourceFile struct {
 
 func parseFile(dir, name string) (sourceFile, error) {
 	path := filepath.Join(dir, name)
-	text, err := source.ReadText(path)
+	text, err := gosource.ReadText(path)
 	if err != nil {
 		return sourceFile{}, err
 	}

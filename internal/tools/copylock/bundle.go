@@ -12,8 +12,8 @@ import (
 	"strings"
 	"text/template"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 )
 
 const (
@@ -37,7 +37,7 @@ var (
 
 // bundle is the set of files to install, already adapted to their destination.
 type bundle struct {
-	files       source.Files
+	files       gosource.Files
 	sourceDir   string // "04-watchdog"
 	packageName string
 	multiNode   bool // New takes a slice of clients
@@ -45,7 +45,7 @@ type bundle struct {
 }
 
 func newBundle(r *repo.Repo, dir string, dest destination, opts Options) (*bundle, error) {
-	code, err := source.ReadPackage(r.Path(dir))
+	code, err := gosource.ReadPackage(r.Path(dir))
 	if err != nil {
 		return nil, err
 	}
@@ -53,17 +53,17 @@ func newBundle(r *repo.Repo, dir string, dest destination, opts Options) (*bundl
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
-	if code[testFile], err = source.ReadText(r.Path(dir + "/" + testFile)); err != nil {
+	if code[testFile], err = gosource.ReadText(r.Path(dir + "/" + testFile)); err != nil {
 		return nil, err
 	}
-	license, err := source.ReadText(r.Path("LICENSE"))
+	license, err := gosource.ReadText(r.Path("LICENSE"))
 	if err != nil {
 		return nil, err
 	}
 
-	oldName := source.PackageName(constructor.FileText)
+	oldName := gosource.PackageName(constructor.FileText)
 	b := &bundle{
-		files:       source.Files{licenseFile: license},
+		files:       gosource.Files{licenseFile: license},
 		sourceDir:   dir,
 		packageName: cmp.Or(opts.Package, dest.packageName(), oldName),
 		multiNode:   newTakesSlice.MatchString(constructor.String()),
@@ -90,10 +90,10 @@ func newBundle(r *repo.Repo, dir string, dest destination, opts Options) (*bundl
 }
 
 func renamePackage(text, name string) string {
-	if strings.HasSuffix(source.PackageName(text), "_test") {
+	if strings.HasSuffix(gosource.PackageName(text), "_test") {
 		name += "_test"
 	}
-	text = source.RenamePackage(text, name)
+	text = gosource.RenamePackage(text, name)
 	return packageComment.ReplaceAllString(text, "// Package "+name+" ${1}")
 }
 

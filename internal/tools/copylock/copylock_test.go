@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 // fixture is a repository with a chapter 03, and a module to copy it into.
@@ -24,7 +24,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T) *fixture {
-	r := repotest.New(t, source.Files{
+	r := repotest.New(t, gosource.Files{
 		"LICENSE": "MIT License\n",
 		"03-three/lock.go": "// Package three is a lock.\npackage three\n\n" +
 			"func New(nodes []int) {}\n",
@@ -41,7 +41,7 @@ func newFixture(t *testing.T) *fixture {
 			"[d](../../docs/production.md#x)\n<!-- not run -->\ngo run ./" + monitorDir + "/audit\n",
 		runbookPage: "[a](../" + monitorDir + "/README.md#x) [b](#y) [c](https://redis.io)\n",
 	})
-	module := repotest.Dir(t, source.Files{"go.mod": "module example.com/shop\n"})
+	module := repotest.Dir(t, gosource.Files{"go.mod": "module example.com/shop\n"})
 	return &fixture{t: t, repo: r, dest: filepath.Join(module, "internal", "lock")}
 }
 
@@ -66,7 +66,7 @@ func (f *fixture) path(name string) string { return filepath.Join(f.dest, name) 
 func (f *fixture) read(name string) string { return repotest.ReadFile(f.t, f.path(name)) }
 
 func (f *fixture) write(name, text string) {
-	require.NoError(f.t, source.Files{name: text}.Write(f.dest))
+	require.NoError(f.t, gosource.Files{name: text}.Write(f.dest))
 }
 
 func TestFirstCopy(t *testing.T) {
@@ -90,11 +90,11 @@ func TestFirstCopy(t *testing.T) {
 func TestDefaultPackageName(t *testing.T) {
 	f := newFixture(t)
 	f.mustLift(Options{})
-	assert.Equal(t, "three", source.PackageName(f.read("lock.go")))
+	assert.Equal(t, "three", gosource.PackageName(f.read("lock.go")))
 
 	f.mustLift(Options{Force: true, Package: "mine"})
 	f.mustLift(Options{Force: true})
-	assert.Equal(t, "mine", source.PackageName(f.read("lock.go")), "an update keeps the name")
+	assert.Equal(t, "mine", gosource.PackageName(f.read("lock.go")), "an update keeps the name")
 }
 
 func TestInvalidOptions(t *testing.T) {
@@ -141,14 +141,14 @@ func TestCheckDependencies(t *testing.T) {
 		{requireRedis + "v9.5.1 // indirect", "you have v9.5.1", get},
 		{"go 1.21.3", "needs 1.24 or later; your go.mod says 1.21.3", get},
 	} {
-		module := repotest.Dir(t, source.Files{"go.mod": "module shop\n" + tc.goMod})
+		module := repotest.Dir(t, gosource.Files{"go.mod": "module shop\n" + tc.goMod})
 		dest, err := openDestination(repotest.New(t, nil), module)
 		require.NoError(t, err)
 		notes, commands := checkDependencies(dest, []dependency{goRedis})
 		assert.Contains(t, strings.Join(notes, "\n"), tc.note)
 		assert.Equal(t, tc.commands, commands)
 
-		require.NoError(t, source.Files{"vendor/modules.txt": ""}.Write(module))
+		require.NoError(t, gosource.Files{"vendor/modules.txt": ""}.Write(module))
 		_, commands = checkDependencies(dest, []dependency{goRedis})
 		assert.Equal(t, append(tc.commands, "go mod vendor"), commands)
 	}
@@ -171,7 +171,7 @@ func TestCommitNotesUncommittedChanges(t *testing.T) {
 		require.NoError(t, err)
 		require.Zero(t, status, output)
 	}
-	require.NoError(t, source.Files{"03-three/options.go": "edited"}.Write(r.Root))
+	require.NoError(t, gosource.Files{"03-three/options.go": "edited"}.Write(r.Root))
 	assert.Regexp(t, `^[0-9a-f]+$`, commit(r, "03-three", []string{"lock.go"}))
 	assert.Regexp(t, `^[0-9a-f]+ with changes$`, commit(r, "03-three", []string{"options.go"}))
 }

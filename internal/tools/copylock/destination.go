@@ -12,8 +12,8 @@ import (
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 )
 
 // destination is the directory in the user's module that receives the lock.
@@ -62,15 +62,15 @@ func (d destination) importPath() string {
 
 // goFiles returns the Go files that a build or test of the destination would compile. It is used
 // only for defaults and warnings, so it skips what it cannot read.
-func (d destination) goFiles() source.Files {
-	files := source.Files{}
+func (d destination) goFiles() gosource.Files {
+	files := gosource.Files{}
 	entries, _ := os.ReadDir(d.path("."))
 	for _, entry := range entries {
 		name := entry.Name()
 		if included, _ := build.Default.MatchFile(d.path("."), name); !included {
 			continue
 		}
-		if text, err := source.ReadText(d.path(name)); err == nil && source.PackageName(text) != "" {
+		if text, err := gosource.ReadText(d.path(name)); err == nil && gosource.PackageName(text) != "" {
 			files[name] = text
 		}
 	}
@@ -83,11 +83,11 @@ func (d destination) packageName() string {
 	if len(files) == 0 {
 		return ""
 	}
-	return strings.TrimSuffix(source.PackageName(files[files.Names()[0]]), "_test")
+	return strings.TrimSuffix(gosource.PackageName(files[files.Names()[0]]), "_test")
 }
 
 func readGoMod(file string) (*modfile.File, error) {
-	text, err := source.ReadText(file)
+	text, err := gosource.ReadText(file)
 	if err != nil {
 		return nil, err
 	}

@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strings"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 )
 
 // Commits 9324c4e and e31c5a0 wrote no manifest. legacy.sum stands in for it: it has the checksum
@@ -30,7 +30,7 @@ func isLegacyFile(name, text string) bool {
 
 // normalizeLegacy removes what differs between copies: the commit, package name and location.
 func normalizeLegacy(text string, dest destination) string {
-	text = source.RenamePackage(text, "PACKAGE")
+	text = gosource.RenamePackage(text, "PACKAGE")
 	text = legacyPackageName.ReplaceAllString(text, "// Package PACKAGE is ")
 	text = legacyOrigin.ReplaceAllString(text, "$1")
 	monitor := path.Join(dest.relative, "monitor")

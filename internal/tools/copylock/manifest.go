@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // manifestFile is written beside the lock, in the format of sha256sum.
@@ -27,7 +27,7 @@ var manifestLine = regexp.MustCompile(`^([0-9a-f]{64})\s+(\S+)$`)
 func parseManifest(text string) (m manifest, valid bool) {
 	m = manifest{}
 	valid = true
-	for _, line := range source.Lines(text) {
+	for _, line := range gosource.Lines(text) {
 		line = strings.TrimSpace(line)
 		if line == "" {
 			continue

@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"strings"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 )
 
 // WITH=monitor copies the monitor without its tests, and the runbook.
@@ -45,7 +45,7 @@ func (b *bundle) addMonitor(r *repo.Repo, dest destination) error {
 		if !copied {
 			continue
 		}
-		text, err := source.ReadText(r.Path(name))
+		text, err := gosource.ReadText(r.Path(name))
 		if err != nil {
 			return err
 		}

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // backupRoot starts with "_" so that the go command ignores the files in it.
@@ -35,7 +35,7 @@ func newPlan(dest destination, b *bundle) (*plan, error) {
 		p.manifest[name] = []string{checksum(text)}
 	}
 
-	text, err := source.ReadText(dest.path(manifestFile))
+	text, err := gosource.ReadText(dest.path(manifestFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (p *plan) classify(name string, previous manifest) error {
 	if _, err := os.Lstat(file); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	text, err := source.ReadText(file)
+	text, err := gosource.ReadText(file)
 	if err != nil {
 		return err
 	}

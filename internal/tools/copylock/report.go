@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/term"
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 func fileList(names []string) string { return term.Wrap(strings.Join(names, ", "), "  ") }
@@ -60,7 +60,7 @@ func conflicts(dest destination, b *bundle) []string {
 
 	var found []string
 	for _, name := range files.Names() {
-		pkg := source.PackageName(files[name])
+		pkg := gosource.PackageName(files[name])
 		if strings.TrimSuffix(pkg, "_test") != b.packageName {
 			found = append(found, name+" is in package "+pkg+", not "+b.packageName)
 		}
@@ -75,11 +75,11 @@ func conflicts(dest destination, b *bundle) []string {
 
 // declaredNames returns the package-qualified names that no other file may declare again.
 func declaredNames(text string) []string {
-	decls, _ := source.Files{"": text}.Decls() // syntax errors are left to the compiler
+	decls, _ := gosource.Files{"": text}.Decls() // syntax errors are left to the compiler
 	var names []string
 	for _, d := range decls {
 		if d.Name != "_" && d.Name != "init" {
-			names = append(names, source.PackageName(text)+"."+d.Name)
+			names = append(names, gosource.PackageName(text)+"."+d.Name)
 		}
 	}
 	return names

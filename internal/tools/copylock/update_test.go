@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 func TestNothingIsWrittenWithoutForce(t *testing.T) {
@@ -114,13 +114,13 @@ func TestUpdatedLegacyCopyEqualsAFreshOne(t *testing.T) {
 	fresh := newFixture(t)
 	fresh.repo = repotest.Real(t)
 	fresh.mustLift(Options{Package: "lock"})
-	want, err := source.ReadTree(fresh.dest, ".go")
+	want, err := gosource.ReadTree(fresh.dest, ".go")
 	require.NoError(t, err)
 
 	for _, commit := range []string{"9324c4e", "e31c5a0"} {
 		f := newLegacyFixture(t, commit)
 		f.mustLift(Options{Force: true})
-		got, err := source.ReadTree(f.dest, ".go")
+		got, err := gosource.ReadTree(f.dest, ".go")
 		require.NoError(t, err)
 		assert.Equal(t, want, got, commit)
 		assert.NoDirExists(t, f.path(backupRoot), commit)

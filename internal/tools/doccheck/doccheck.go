@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // Check returns an error with one line for each problem in the named pages, or in all pages.
@@ -20,7 +20,7 @@ func Check(root string, names ...string) error {
 	if err != nil {
 		return err
 	}
-	pages, err := source.ReadPages(root, names...)
+	pages, err := gosource.ReadPages(root, names...)
 	if err != nil {
 		return err
 	}
@@ -86,9 +86,9 @@ func scan(text string, pattern *regexp.Regexp, check func(string) error) []probl
 	var problems []problem
 	for _, match := range pattern.FindAllStringSubmatchIndex(text, -1) {
 		start, end := match[2], match[3]
-		for i, line := range source.Lines(text[start:end]) {
+		for i, line := range gosource.Lines(text[start:end]) {
 			if err := check(line); err != nil {
-				problems = append(problems, problem{line: source.LineAt(text, start) + i, err: err})
+				problems = append(problems, problem{line: gosource.LineAt(text, start) + i, err: err})
 			}
 		}
 	}

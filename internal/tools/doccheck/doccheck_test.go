@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 // TestPages checks the repository's real pages.
@@ -17,7 +17,7 @@ func TestPages(t *testing.T) {
 
 // checkText checks text as the page docs/x.md of a small repository.
 func checkText(t *testing.T, text string) error {
-	return Check(repotest.Dir(t, source.Files{
+	return Check(repotest.Dir(t, gosource.Files{
 		"docs/x.md": text,
 		"02-two/README.md": "# 02 · Two: `Get`, then DEL\n\n## Twice\n\n## Twice\n\n" +
 			"<a id=\"door\"></a>\n\n```text\n# no heading\n```\n",

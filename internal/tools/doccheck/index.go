@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // index lists the things in the repository that a page may refer to.
@@ -27,15 +27,15 @@ var (
 )
 
 func newIndex(root string) (*index, error) {
-	code, err := source.ReadTree(root, ".go")
+	code, err := gosource.ReadTree(root, ".go")
 	if err != nil {
 		return nil, err
 	}
-	makefile, err := source.ReadText(filepath.Join(root, "Makefile"))
+	makefile, err := gosource.ReadText(filepath.Join(root, "Makefile"))
 	if err != nil {
 		return nil, err
 	}
-	ciScript, err := source.ReadText(filepath.Join(root, ".ci", "run"))
+	ciScript, err := gosource.ReadText(filepath.Join(root, ".ci", "run"))
 	if err != nil {
 		return nil, err
 	}

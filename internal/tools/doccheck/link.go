@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 var (
@@ -48,7 +48,7 @@ func (idx *index) checkLink(page, target string) error {
 }
 
 func (idx *index) checkFragment(file, fragment string) error {
-	text, err := source.ReadText(filepath.Join(idx.root, file))
+	text, err := gosource.ReadText(filepath.Join(idx.root, file))
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (idx *index) checkFragment(file, fragment string) error {
 		return nil
 	}
 	line, err := strconv.Atoi(strings.TrimPrefix(fragment, "L"))
-	if err != nil || line > len(source.Lines(text)) {
+	if err != nil || line > len(gosource.Lines(text)) {
 		return fmt.Errorf("%s has no such line", file)
 	}
 	return nil

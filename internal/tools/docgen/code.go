@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // code shows declarations from a Go file or a package directory.
@@ -38,24 +38,24 @@ func (g *generator) code(_ page, args []string) (string, error) {
 
 // filesToSearch reads a file or a package. It includes the package's tests only if the package
 // itself does not declare name, because an external test package may reuse its names.
-func filesToSearch(location, name string) (source.Files, error) {
+func filesToSearch(location, name string) (gosource.Files, error) {
 	if filepath.Ext(location) == ".go" {
-		text, err := source.ReadText(location)
-		return source.Files{filepath.Base(location): text}, err
+		text, err := gosource.ReadText(location)
+		return gosource.Files{filepath.Base(location): text}, err
 	}
-	files, err := source.ReadPackage(location)
+	files, err := gosource.ReadPackage(location)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := files.Find(name); !errors.Is(err, source.ErrNotFound) {
+	if _, err := files.Find(name); !errors.Is(err, gosource.ErrNotFound) {
 		return files, err
 	}
-	tests, err := source.ReadTests(location)
+	tests, err := gosource.ReadTests(location)
 	maps.Copy(files, tests)
 	return files, err
 }
 
-func excerpt(files source.Files, name, mode string) (string, error) {
+func excerpt(files gosource.Files, name, mode string) (string, error) {
 	decl, err := files.Find(name)
 	if err != nil {
 		return "", err
@@ -70,7 +70,7 @@ func excerpt(files source.Files, name, mode string) (string, error) {
 		return decl.Body()
 	case "lua", "sql":
 		text, err := files.StringValue(name)
-		return source.Dedent(text), err
+		return gosource.Dedent(text), err
 	default:
 		return "", fmt.Errorf("unknown option %q; usage: %s", mode, codeUsage)
 	}

@@ -6,10 +6,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
-var samplePackage = source.Files{
+var samplePackage = gosource.Files{
 	"x/a.go": `package x
 
 const (

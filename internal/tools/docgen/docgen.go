@@ -15,8 +15,8 @@ import (
 	"io/fs"
 
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 	"example.com/redislock/internal/tools/textdiff"
 )
 
@@ -60,17 +60,17 @@ func Check(r *repo.Repo, pages []string, out io.Writer) error {
 type generator struct {
 	repo     *repo.Repo
 	records  map[string][]sim.Record // by directory; nil if its scenarios failed
-	pictures source.Files            // drawn so far
+	pictures gosource.Files          // drawn so far
 	blocks   int                     // generated so far
 }
 
 func newGenerator(r *repo.Repo) *generator {
-	return &generator{repo: r, records: map[string][]sim.Record{}, pictures: source.Files{}}
+	return &generator{repo: r, records: map[string][]sim.Record{}, pictures: gosource.Files{}}
 }
 
 // generate returns an edit for each outdated file. The edits are valid even if there is an error.
 func (g *generator) generate(names []string) ([]edit, error) {
-	pages, err := source.ReadPages(g.repo.Root, names...)
+	pages, err := gosource.ReadPages(g.repo.Root, names...)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (g *generator) generate(names []string) ([]edit, error) {
 		}
 	}
 	for _, name := range g.pictures.Names() {
-		current, _ := source.ReadText(g.repo.Path(name)) // a new picture has no file yet
+		current, _ := gosource.ReadText(g.repo.Path(name)) // a new picture has no file yet
 		if current != g.pictures[name] {
 			edits = append(edits, edit{file: name, before: current, after: g.pictures[name]})
 		}
@@ -96,12 +96,12 @@ type edit struct{ file, before, after string }
 
 // apply writes the file, unless its author saved it while the generator was running.
 func (e edit) apply(r *repo.Repo) error {
-	current, err := source.ReadText(r.Path(e.file))
+	current, err := gosource.ReadText(r.Path(e.file))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if current != e.before {
 		return fmt.Errorf("%s was edited during generation: run make gen again", e.file)
 	}
-	return source.Files{e.file: e.after}.Write(r.Root)
+	return gosource.Files{e.file: e.after}.Write(r.Root)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 )
 
 func TestCheckReportsOutdatedBlocksAndWritesNothing(t *testing.T) {
-	r := repotest.New(t, source.Files{
+	r := repotest.New(t, gosource.Files{
 		"a.md":    staleBlock,
 		"crlf.md": strings.ReplaceAll(freshBlock, "\n", "\r\n"),
 	})
@@ -34,7 +34,7 @@ func TestCheckReportsOutdatedBlocksAndWritesNothing(t *testing.T) {
 }
 
 func TestUpdateWritesOnlyNamedPages(t *testing.T) {
-	r := repotest.New(t, source.Files{"a.md": staleBlock, "01-one/README.md": staleBlock})
+	r := repotest.New(t, gosource.Files{"a.md": staleBlock, "01-one/README.md": staleBlock})
 	require.NoError(t, Update(r, []string{"./01-one"}, io.Discard))
 	assert.Equal(t, freshBlock, repotest.ReadFile(t, r.Path("01-one/README.md")))
 	assert.Equal(t, staleBlock, repotest.ReadFile(t, r.Path("a.md")))
@@ -48,7 +48,7 @@ func TestNothingIsWrittenIfABlockIsBad(t *testing.T) {
 		{"<!-- gen:matrix\n<!-- /gen -->\n", "a.md:1: expected <!-- gen:KIND ARGS -->"},
 		{"<!-- gen:poem -->\nold\n<!-- /gen -->\n", `a.md:1: unknown kind "poem"`},
 	} {
-		r := repotest.New(t, source.Files{"a.md": tc.bad + staleBlock, "b.md": staleBlock})
+		r := repotest.New(t, gosource.Files{"a.md": tc.bad + staleBlock, "b.md": staleBlock})
 		assert.ErrorContains(t, Update(r, nil, io.Discard), tc.want)
 		assert.Equal(t, tc.bad+staleBlock, repotest.ReadFile(t, r.Path("a.md")))
 		assert.Equal(t, staleBlock, repotest.ReadFile(t, r.Path("b.md")))
@@ -56,12 +56,12 @@ func TestNothingIsWrittenIfABlockIsBad(t *testing.T) {
 }
 
 func TestMarkersInCodeBlocksAreIgnored(t *testing.T) {
-	r := repotest.New(t, source.Files{"a.md": "````markdown\n```\n<!-- gen:poem -->\n````\n"})
+	r := repotest.New(t, gosource.Files{"a.md": "````markdown\n```\n<!-- gen:poem -->\n````\n"})
 	assert.NoError(t, Check(r, nil, io.Discard))
 }
 
 func TestConcurrentEditIsNotOverwritten(t *testing.T) {
-	r := repotest.New(t, source.Files{"a.md": "just saved"})
+	r := repotest.New(t, gosource.Files{"a.md": "just saved"})
 	err := edit{file: "a.md", before: "one", after: "two"}.apply(r)
 	assert.ErrorContains(t, err, "a.md was edited during generation")
 	assert.Equal(t, "just saved", repotest.ReadFile(t, r.Path("a.md")))

@@ -8,7 +8,7 @@ import (
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 	"example.com/redislock/internal/term"
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // revealStyle fades the lines in one by one, unless the viewer prefers reduced motion.
@@ -24,7 +24,7 @@ func drawTerminal(r sim.Record, t theme) string {
 		secondsPerLine = 0.45
 	)
 	output := strings.TrimRight(timeline.Render(r.History, r.Finding, term.NoColour), "\n")
-	lines := source.Lines("$ go test ./" + r.Folder + "\n\n" + output)
+	lines := gosource.Lines("$ go test ./" + r.Folder + "\n\n" + output)
 	columns := 0
 	for _, line := range lines {
 		columns = max(columns, utf8.RuneCountInString(line))

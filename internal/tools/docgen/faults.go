@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 )
 
 // docs/faults.md gives each kind of fault an ID, such as Q1. A test claims IDs with the comment line
@@ -69,7 +69,7 @@ func formatTests(tests map[string][]string) string {
 
 // addTests adds the tests whose comments claim a fault, with links from the page.
 func (index faultIndex) addTests(r *repo.Repo, p page) error {
-	files, err := source.ReadTree(r.Root, ".go")
+	files, err := gosource.ReadTree(r.Root, ".go")
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (index faultIndex) addTests(r *repo.Repo, p page) error {
 	}
 	for _, d := range decls {
 		if match := coversComment.FindStringSubmatch(d.Doc()); match != nil {
-			line := source.LineAt(d.FileText, d.Start)
+			line := gosource.LineAt(d.FileText, d.Start)
 			link := fmt.Sprintf("[%s](%s#L%d)", packageLabel(d.File), p.linkTo(d.File), line)
 			index.add(match[1], d.Name, link)
 		}
@@ -96,7 +96,7 @@ func packageLabel(file string) string {
 
 // addContractCases adds the cases in the lists that each suite refers to.
 func (index faultIndex) addContractCases(r *repo.Repo) error {
-	code, err := source.ReadPackage(r.Path(contractDir))
+	code, err := gosource.ReadPackage(r.Path(contractDir))
 	if err != nil {
 		return err
 	}

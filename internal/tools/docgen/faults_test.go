@@ -6,11 +6,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 func TestFaultsListTheirTests(t *testing.T) {
-	g := newTestGenerator(t, source.Files{
+	g := newTestGenerator(t, gosource.Files{
 		"01-one/q_test.go": `package one
 
 // It counts.
@@ -38,7 +38,7 @@ func lateCases(int) []string { return []string{"A1_Q3_late_reply"} }`,
 		"- **Q2**: `TestCounts` ([01](../01-one/q_test.go#L5), [02](../02-two/q_test.go#L3))",
 		"- **Q1**: `TestCounts` ([01](../01-one/q_test.go#L5))",
 		"- **Q3**: `TestRenewal` (late reply)",
-	}, source.Lines(got))
+	}, gosource.Lines(got))
 
 	got, err = g.faults(p, []string{"A"})
 	require.NoError(t, err)

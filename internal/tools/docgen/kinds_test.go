@@ -8,12 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 // newTestGenerator returns a generator whose scenarios have already run.
-func newTestGenerator(t *testing.T, files source.Files) *generator {
+func newTestGenerator(t *testing.T, files gosource.Files) *generator {
 	result := func(test, lock string, verdict sim.Verdict) sim.Record {
 		finding := sim.Finding{Verdict: verdict, Event: -1, Why: test + " with " + lock}
 		return sim.Record{Test: test, Lock: lock, Finding: finding, History: &sim.History{}}
@@ -66,7 +66,7 @@ func TestTitleOf(t *testing.T) {
 
 func TestMutationsAreShownAsDiffs(t *testing.T) {
 	const entry = "in New\n- 1\n+ 0\nfails TestA TestB\neffect New returns zero.\n\n"
-	g := newTestGenerator(t, source.Files{"01-one/testdata/mutations.txt": strings.Repeat(entry, 3)})
+	g := newTestGenerator(t, gosource.Files{"01-one/testdata/mutations.txt": strings.Repeat(entry, 3)})
 
 	got, err := renderMarker(g, "mutations 2-2")
 	require.NoError(t, err)

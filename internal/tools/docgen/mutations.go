@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/mutation"
-	"example.com/redislock/internal/tools/source"
 )
 
 // mutations shows the chapter's mutations, or a range of them, as diffs. Each effect is folded
@@ -45,7 +45,7 @@ func (g *generator) mutations(p page, args []string) (string, error) {
 
 // expandTabs also drops trailing spaces, which editors would strip from the page.
 func expandTabs(text string) string {
-	lines := source.Lines(strings.ReplaceAll(text, "\t", "    "))
+	lines := gosource.Lines(strings.ReplaceAll(text, "\t", "    "))
 	for i, line := range lines {
 		lines[i] = strings.TrimRight(line, " ")
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 func TestRaceChartHighlightsTheViolation(t *testing.T) {
@@ -34,14 +34,14 @@ func TestRaceChartHighlightsTheViolation(t *testing.T) {
 }
 
 func TestCheckReportsOutdatedPicture(t *testing.T) {
-	r := repotest.New(t, source.Files{"a.md": `<!-- gen:picture demo -->
+	r := repotest.New(t, gosource.Files{"a.md": `<!-- gen:picture demo -->
 <!-- /gen -->
                      00     01
 1 steady           +771   safe
 `})
 	require.NoError(t, Update(r, nil, io.Discard))
 	edited := strings.Replace(repotest.ReadFile(t, r.Path("a.md")), "771", "772", 1)
-	require.NoError(t, source.Files{"a.md": edited}.Write(r.Root))
+	require.NoError(t, gosource.Files{"a.md": edited}.Write(r.Root))
 
 	assert.ErrorContains(t, Check(r, nil, io.Discard), "demo-light.svg is out of date")
 	assert.Contains(t, repotest.ReadFile(t, r.Path("docs/pictures/demo-light.svg")), ">+771<")

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/gotest"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 )
 
 // aroundDir has the only scenarios outside the chapters. They compare two ways to use one lock.
@@ -64,7 +64,7 @@ func record(r *repo.Repo, dir, runFlag string) ([]sim.Record, error) {
 		return nil, fmt.Errorf("the scenarios of %s fail:\n%s", dir, result.Output)
 	}
 
-	files, err := source.ReadTree(tmp, ".json")
+	files, err := gosource.ReadTree(tmp, ".json")
 	if err != nil {
 		return nil, err
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 // candidate is a solution and the verdict that it deserves.
@@ -80,7 +80,7 @@ func candidates(t *testing.T, e *Exercise) []candidate {
 func buildCandidates(t *testing.T, e *Exercise, all []candidate) string {
 	skeleton, err := e.skeleton()
 	require.NoError(t, err)
-	files := source.Files{}
+	files := gosource.Files{}
 	var imports, tests strings.Builder
 	for i, c := range all {
 		pkg := fmt.Sprint("candidate", i)

@@ -15,8 +15,8 @@ import (
 	"fmt"
 	"strings"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 )
 
 const (
@@ -48,12 +48,12 @@ func Load(r *repo.Repo, number string) (*Exercise, error) {
 		page:    ch.Dir + "/README.md",
 		workDir: "_exercise/" + ch.Dir,
 	}
-	e.reference, err = source.ReadText(r.Path(e.dataFile(solutionFile)))
+	e.reference, err = gosource.ReadText(r.Path(e.dataFile(solutionFile)))
 	if err != nil {
 		return nil, fmt.Errorf("chapter %s has no exercise: %w", ch.Number, err)
 	}
 	textFile := e.dataFile("exercise.txt")
-	text, err := source.ReadText(r.Path(textFile))
+	text, err := gosource.ReadText(r.Path(textFile))
 	if err != nil {
 		return nil, err
 	}

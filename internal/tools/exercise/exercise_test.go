@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 // scratchModule is below the repository's module path, so it may import the judge.
@@ -29,7 +29,7 @@ func loadInScratchModule(t *testing.T, number string) *Exercise {
 	goMod := repotest.ReadFile(t, r.Path("go.mod"))
 	goMod = strings.Replace(goMod, repo.ModulePath, scratchModule, 1)
 	goMod += fmt.Sprintf("require %s v0.0.0\nreplace %[1]s => %q\n", repo.ModulePath, r.Root)
-	e.repo = &repo.Repo{Root: repotest.Dir(t, source.Files{
+	e.repo = &repo.Repo{Root: repotest.Dir(t, gosource.Files{
 		"go.mod": goMod,
 		"go.sum": repotest.ReadFile(t, r.Path("go.sum")),
 	})}
@@ -38,7 +38,7 @@ func loadInScratchModule(t *testing.T, number string) *Exercise {
 
 func write(t *testing.T, e *Exercise, name, text string) {
 	t.Helper()
-	require.NoError(t, source.Files{name: text}.Write(e.repo.Path(e.workDir)))
+	require.NoError(t, gosource.Files{name: text}.Write(e.repo.Path(e.workDir)))
 }
 
 func TestFromSkeletonToSolution(t *testing.T) {
@@ -117,7 +117,7 @@ func TestOutputFitsATerminal(t *testing.T) {
 }
 
 func TestMarkdownHasTaskCommandsAndFoldedHints(t *testing.T) {
-	e, err := Load(repotest.New(t, source.Files{
+	e, err := Load(repotest.New(t, gosource.Files{
 		packageDir + "/chapters/01/lock.go":      "package exercise\n",
 		packageDir + "/chapters/01/exercise.txt": "Count.\n\nIt is odd.\n\nIt is 1.\n",
 	}), "01")
@@ -127,7 +127,7 @@ func TestMarkdownHasTaskCommandsAndFoldedHints(t *testing.T) {
 }
 
 func TestLoadRejectsIncompleteExercises(t *testing.T) {
-	r := repotest.New(t, source.Files{
+	r := repotest.New(t, gosource.Files{
 		packageDir + "/chapters/01/lock.go":      "package exercise\n",
 		packageDir + "/chapters/01/exercise.txt": "Count.\n",
 	})

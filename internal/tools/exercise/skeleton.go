@@ -8,7 +8,7 @@ import (
 	"go/token"
 	"strings"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 const skeletonTemplate = `// Write the functions below, then run: make try CH=%s
@@ -42,7 +42,7 @@ func TestRequirements(t *testing.T) {
 
 // skeleton returns the files that the reader starts with: the reference solution's exported
 // functions without their bodies, and a test that passes them to the judge.
-func (e *Exercise) skeleton() (source.Files, error) {
+func (e *Exercise) skeleton() (gosource.Files, error) {
 	name := e.dataFile(solutionFile)
 	file, err := parser.ParseFile(token.NewFileSet(), name, e.reference, parser.ParseComments)
 	if err != nil {
@@ -66,7 +66,7 @@ func (e *Exercise) skeleton() (source.Files, error) {
 	if err != nil {
 		return nil, err
 	}
-	return source.Files{
+	return gosource.Files{
 		solutionFile: string(code),
 		testFile:     fmt.Sprintf(testTemplate, e.number, strings.Join(fields, ", ")),
 	}, nil

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/term"
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // Start creates the skeleton. It never overwrites a file: if the directory is in use, it fails, or
@@ -64,8 +64,8 @@ func (e *Exercise) moveToBackup() (string, error) {
 const legacyHeader = "// An exercise, "
 
 // readSolution returns the reader's code, without tests.
-func (e *Exercise) readSolution() (source.Files, error) {
-	code, err := source.ReadPackage(e.repo.Path(e.workDir))
+func (e *Exercise) readSolution() (gosource.Files, error) {
+	code, err := gosource.ReadPackage(e.repo.Path(e.workDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}

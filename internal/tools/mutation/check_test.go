@@ -11,18 +11,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 // compilableRepo returns a module with one tiny chapter whose tests really run.
-func compilableRepo(t *testing.T, extra source.Files) *repo.Repo {
+func compilableRepo(t *testing.T, extra gosource.Files) *repo.Repo {
 	t.Helper()
 	if os.Getenv("REDISLOCK_LONG") == "" {
 		t.Skip("builds several test binaries; set REDISLOCK_LONG=1")
 	}
-	files := source.Files{
+	files := gosource.Files{
 		"go.mod": "module example.com/tiny\n\ngo 1.26\n",
 		"01-one/lock.go": `// Package one counts.
 package one
@@ -50,7 +50,7 @@ func TestCheckAndShow(t *testing.T) {
 	mutateTwo := func(body, test string) string {
 		return "in Two\n- return 2\n+ " + body + "\nfails " + test + "\neffect Two is wrong.\n\n"
 	}
-	r := compilableRepo(t, source.Files{
+	r := compilableRepo(t, gosource.Files{
 		mutationsFile: mutateTwo("return 3", "TestTwo") +
 			mutateTwo("return 1 + 1", "TestTwo") +
 			mutateTwo("return 3", "TestMissing") +
@@ -77,7 +77,7 @@ func TestCheckAndShow(t *testing.T) {
 
 func TestAllTestsMustFailExactlyAsListed(t *testing.T) {
 	const breaksBoth = "in Two\n- return 2\n+ return 3\nfails TestTwo\neffect Two is wrong.\n"
-	r := compilableRepo(t, source.Files{
+	r := compilableRepo(t, gosource.Files{
 		"01-one/b_test.go": `package one
 
 import "testing"
@@ -99,7 +99,7 @@ func TestEven(t *testing.T) { t.Run("two", func(t *testing.T) { if Two()%2 != 0 
 }
 
 func TestGoCommandErrorIsNotATestFailure(t *testing.T) {
-	r := repotest.New(t, source.Files{"go.mod": "module x\n\nno such directive\n"})
+	r := repotest.New(t, gosource.Files{"go.mod": "module x\n\nno such directive\n"})
 	_, err := testWith(r, r.Chapters[0], r.Chapters[0].Code, "-run=Test")
 	assert.ErrorContains(t, err, "go test did not start:\ngo: errors parsing go.mod")
 }

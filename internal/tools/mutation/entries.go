@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 )
 
 // entry is one paragraph of a list file, such as mutations.txt. Each line is "key value", and a key
@@ -18,7 +18,7 @@ func (e entry) text(key string) string { return strings.Join(e[key], " ") }
 
 // readEntries reads a list file in which every entry has the required keys.
 func readEntries(r *repo.Repo, file string, required, optional []string) ([]entry, error) {
-	text, err := source.ReadText(r.Path(file))
+	text, err := gosource.ReadText(r.Path(file))
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func parseEntries(text string, keys []string) ([]entry, error) {
 	var entries []entry
 	var current entry // nil between paragraphs
 	var key string
-	for i, line := range source.Lines(text) {
+	for i, line := range gosource.Lines(text) {
 		switch {
 		case strings.HasPrefix(line, "#"):
 		case strings.TrimSpace(line) == "":

@@ -11,8 +11,8 @@ import (
 	"regexp"
 	"strings"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 	"example.com/redislock/internal/tools/textdiff"
 )
 
@@ -35,7 +35,7 @@ type Mutation struct {
 
 // Mutant is a package with a mutation applied.
 type Mutant struct {
-	Code source.Files
+	Code gosource.Files
 	File string // the file that changed
 	Diff string // the changed lines, with a little context
 }
@@ -62,7 +62,7 @@ func List(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
 }
 
 // Apply returns a mutated copy of code. The old text must occur exactly once in the declaration.
-func (m Mutation) Apply(code source.Files) (Mutant, error) {
+func (m Mutation) Apply(code gosource.Files) (Mutant, error) {
 	decl, err := code.Find(m.Decl)
 	if err != nil {
 		return Mutant{}, err

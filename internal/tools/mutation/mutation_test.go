@@ -8,14 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 	"example.com/redislock/internal/tools/textdiff"
 )
 
 const mutationsFile = "01-one/testdata/mutations.txt"
 
-var sampleLock = source.Files{"lock.go": `package one
+var sampleLock = gosource.Files{"lock.go": `package one
 
 const script = ` + "`if a then\n  one()\n  two()\nend`" + `
 
@@ -35,7 +35,7 @@ func TestApply(t *testing.T) {
 		{"add a block", "Lock.release", "return 2", "for {\nf()\n}", "\tfor {\n\t\tf()\n\t}\n}"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			m := Mutation{Decl: tc.decl, Old: source.Lines(tc.old), New: source.Lines(tc.new)}
+			m := Mutation{Decl: tc.decl, Old: gosource.Lines(tc.old), New: gosource.Lines(tc.new)}
 			mutant, err := m.Apply(sampleLock)
 			require.NoError(t, err)
 			assert.Contains(t, mutant.Code[mutant.File], tc.want)
@@ -59,7 +59,7 @@ func TestApplyErrors(t *testing.T) {
 func TestList(t *testing.T) {
 	const valid = "# comment\nin New\n- 1\n+ 2\nfails TestA TestB/c\nalso TestC\n" +
 		"effect It\n  fails.\n \n"
-	r := repotest.New(t, source.Files{mutationsFile: valid})
+	r := repotest.New(t, gosource.Files{mutationsFile: valid})
 	got, err := List(r, r.Chapters[0])
 	require.NoError(t, err)
 	assert.Equal(t, []Mutation{{
@@ -73,7 +73,7 @@ func TestList(t *testing.T) {
 		"into New\n":       `line 1: unknown key "into"`,
 		"  in New\n":       "line 1: an entry cannot start with an indented line",
 	} {
-		r := repotest.New(t, source.Files{mutationsFile: text})
+		r := repotest.New(t, gosource.Files{mutationsFile: text})
 		_, err := List(r, r.Chapters[0])
 		assert.ErrorContains(t, err, want)
 	}

@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/gotest"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 )
 
 // testWith runs the chapter's tests that runFlag selects, as if its package consisted of code.
 func testWith(
-	r *repo.Repo, ch repo.Chapter, code source.Files, runFlag string,
+	r *repo.Repo, ch repo.Chapter, code gosource.Files, runFlag string,
 ) (gotest.Result, error) {
 	dir, err := os.MkdirTemp("", "redislock-overlay-")
 	if err != nil {
@@ -46,7 +46,7 @@ func testWith(
 }
 
 // writeOverlay writes code into dir and returns the path of a file for the -overlay flag.
-func writeOverlay(dir string, r *repo.Repo, ch repo.Chapter, code source.Files) (string, error) {
+func writeOverlay(dir string, r *repo.Repo, ch repo.Chapter, code gosource.Files) (string, error) {
 	if err := code.Write(dir); err != nil {
 		return "", err
 	}

@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // ModulePath is the import path of the repository's root.
@@ -27,10 +27,10 @@ type Repo struct {
 
 // Chapter is a numbered directory that contains a lock.go.
 type Chapter struct {
-	Number    string       // "03"
-	Dir       string       // "03-safe-release"
-	Previous  string       // the previous lock's number; "00", a local mutex, for the first
-	Code      source.Files // the package without its tests
+	Number    string         // "03"
+	Dir       string         // "03-safe-release"
+	Previous  string         // the previous lock's number; "00", a local mutex, for the first
+	Code      gosource.Files // the package without its tests
 	Scenarios []Scenario
 }
 
@@ -48,7 +48,7 @@ func Load(root string) (*Repo, error) {
 	for _, lockFile := range lockFiles {
 		dir := path.Dir(lockFile)
 		ch := Chapter{Number: dir[:2], Dir: dir, Previous: previous}
-		if ch.Code, err = source.ReadPackage(r.Path(dir)); err != nil {
+		if ch.Code, err = gosource.ReadPackage(r.Path(dir)); err != nil {
 			return nil, err
 		}
 		if ch.Scenarios, err = r.readScenarios(dir); err != nil {

@@ -6,9 +6,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 func TestChapterLookup(t *testing.T) {
@@ -24,7 +24,7 @@ func TestChapterLookup(t *testing.T) {
 }
 
 func TestFeaturedScenarioIsFirstAndLimitsAreLast(t *testing.T) {
-	r := repotest.New(t, source.Files{"01-one/a_test.go": `package one_test
+	r := repotest.New(t, gosource.Files{"01-one/a_test.go": `package one_test
 
 func TestNotAScenario(t *testing.T) {
 	// It does not call story.Run(t, ...).
@@ -59,7 +59,7 @@ func TestCopy(t *testing.T) {
 	copied, err := r.Copy()
 	require.NoError(t, err)
 	assert.Equal(t, r.Chapters, copied.Chapters)
-	assert.NoError(t, source.Files{"01-one/lock.go": "edited"}.Write(copied.Root))
+	assert.NoError(t, gosource.Files{"01-one/lock.go": "edited"}.Write(copied.Root))
 
 	_, err = r.Copy()
 	assert.ErrorContains(t, err, "already exists")

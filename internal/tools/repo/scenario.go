@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // Scenario is a test that calls story.Run to play one race condition against every lock.
@@ -19,14 +19,14 @@ type Scenario struct {
 
 // readScenarios lists a chapter's scenarios with the featured one first and the limits last.
 func (r *Repo) readScenarios(dir string) ([]Scenario, error) {
-	tests, err := source.ReadTests(r.Path(dir))
+	tests, err := gosource.ReadTests(r.Path(dir))
 	if err != nil {
 		return nil, err
 	}
 	var featured, others, limits []Scenario
 	for _, name := range tests.Names() {
 		// A syntax error hides only that file's scenarios. go test reports it.
-		decls, _ := source.Files{name: tests[name]}.Decls()
+		decls, _ := gosource.Files{name: tests[name]}.Decls()
 		for _, d := range decls {
 			if !strings.HasPrefix(d.Name, "Test") || !callsStoryRun(d.Node) {
 				continue
@@ -34,7 +34,7 @@ func (r *Repo) readScenarios(dir string) ([]Scenario, error) {
 			s := Scenario{
 				Test:  d.Name,
 				File:  dir + "/" + name,
-				Line:  source.LineAt(d.FileText, d.Start),
+				Line:  gosource.LineAt(d.FileText, d.Start),
 				Limit: setsToTrue(d.Node, "Limit"),
 			}
 			switch {

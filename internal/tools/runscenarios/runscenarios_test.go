@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/source"
 )
 
 func recordedTimelines(t *testing.T, r *repo.Repo, ch repo.Chapter) string {
@@ -35,8 +35,8 @@ func TestTourShowsTheTitleTimelinesAndNextSteps(t *testing.T) {
 	r := repotest.Real(t)
 	for i, ch := range r.Chapters {
 		text := tour(t, r, ch.Number)
-		title := source.Lines(text)[1]
-		heading := source.Lines(repotest.ReadFile(t, r.Path(ch.Dir+"/README.md")))[0]
+		title := gosource.Lines(text)[1]
+		heading := gosource.Lines(repotest.ReadFile(t, r.Path(ch.Dir+"/README.md")))[0]
 		assert.Equal(t, heading, "# "+title)
 		assert.Contains(t, text, fmt.Sprintf("chapter %d of %d", i+1, len(r.Chapters)))
 		assert.Contains(t, text, recordedTimelines(t, r, ch))

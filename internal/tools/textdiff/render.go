@@ -11,13 +11,13 @@ import (
 	xterm "golang.org/x/term"
 
 	"example.com/redislock/internal/term"
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // Render prints a unified diff, coloured and wrapped to the terminal's width.
 func Render(out io.Writer, text string, pen term.Pen) {
 	width := widthOf(out)
-	for _, line := range source.Lines(text) {
+	for _, line := range gosource.Lines(text) {
 		for _, part := range wrapDiffLine(line, width) {
 			switch {
 			case strings.HasPrefix(line, "--- "), strings.HasPrefix(line, "+++ "):

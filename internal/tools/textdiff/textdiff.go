@@ -9,7 +9,7 @@ import (
 
 	"github.com/pmezard/go-difflib/difflib"
 
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // Side is one of the two texts being compared.
@@ -17,7 +17,7 @@ type Side struct{ Name, Text string }
 
 // Unified returns a diff in the format of "diff -up", or "" if the texts are equal.
 func Unified(before, after Side) string {
-	a, b := source.Lines(before.Text), source.Lines(after.Text)
+	a, b := gosource.Lines(before.Text), gosource.Lines(after.Text)
 	var out strings.Builder
 	for i, hunk := range hunks(a, b, 3) {
 		if i == 0 {
@@ -33,7 +33,7 @@ func Unified(before, after Side) string {
 
 // Compact returns the changed lines with one line of context and no headers.
 func Compact(before, after string) string {
-	a, b := source.Lines(before), source.Lines(after)
+	a, b := gosource.Lines(before), gosource.Lines(after)
 	var formatted []string
 	for _, hunk := range hunks(a, b, 1) {
 		formatted = append(formatted, formatHunk(hunk, a, b))

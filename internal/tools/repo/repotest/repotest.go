@@ -5,12 +5,12 @@ import (
 	"os"
 	"testing"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/source"
 )
 
 // twoChapters is only parsed, never compiled.
-var twoChapters = source.Files{
+var twoChapters = gosource.Files{
 	"go.mod":         "module example.com/redislock\n",
 	"01-one/lock.go": "package one\n\nfunc New() int { return 1 }\n",
 	"02-two/lock.go": "package two\n\nfunc New() int { return 2 }\n",
@@ -27,7 +27,7 @@ func TestMutex(t *testing.T) {
 }
 
 // New returns a repository with the chapters 01-one and 02-two, and with extra files.
-func New(t *testing.T, extra source.Files) *repo.Repo {
+func New(t *testing.T, extra gosource.Files) *repo.Repo {
 	t.Helper()
 	root := Dir(t, twoChapters)
 	if err := extra.Write(root); err != nil {
@@ -57,7 +57,7 @@ func Real(t *testing.T) *repo.Repo {
 }
 
 // Dir returns a temporary directory that contains only files.
-func Dir(t *testing.T, files source.Files) string {
+func Dir(t *testing.T, files gosource.Files) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := files.Write(dir); err != nil {

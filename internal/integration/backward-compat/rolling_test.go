@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	failover "example.com/redislock/07-failover-demo"
-	old07 "example.com/redislock/internal/integration/compat/testdata/released/07-failover-demo"
+	old07 "example.com/redislock/internal/integration/backward-compat/testdata/released/07-failover-demo"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
 	"example.com/redislock/internal/sim"

@@ -1,6 +1,6 @@
-// Package source reads Go files as text and finds declarations in them by name. It only parses,
+// Package gosource reads Go files as text and finds declarations in them by name. It only parses,
 // so it also works on a package that does not compile.
-package source
+package gosource
 
 import (
 	"maps"

@@ -1,4 +1,4 @@
-package record
+package levelgen
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/tools/source"
+	"example.com/redislock/internal/tools/gosource"
 )
 
 // repoRoot is the repository's root as seen from this package's directory, where its tests run.
@@ -92,7 +92,7 @@ func (s *scheduler) origins() map[string]origin {
 // excerpt returns the declarations that contain the origins, and each origin's span in them.
 func excerpt(t *testing.T, dir string, origins []origin) (lines []string, spans [][2]int) {
 	t.Helper()
-	files, err := source.ReadPackage(repoRoot + dir)
+	files, err := gosource.ReadPackage(repoRoot + dir)
 	require.NoError(t, err)
 	offsets := map[string]int{} // by declaration
 	for _, o := range origins {
@@ -104,7 +104,7 @@ func excerpt(t *testing.T, dir string, origins []origin) (lines []string, spans 
 			}
 			offset = len(lines)
 			offsets[decl] = offset
-			lines = append(lines, source.Lines(decl)...)
+			lines = append(lines, gosource.Lines(decl)...)
 		}
 		spans = append(spans, [2]int{offset + first, offset + last})
 	}
@@ -112,24 +112,24 @@ func excerpt(t *testing.T, dir string, origins []origin) (lines []string, spans 
 }
 
 // locate returns the text to display for an origin, and the first and last line to highlight.
-func locate(t *testing.T, files source.Files, o origin) (text string, first, last int) {
+func locate(t *testing.T, files gosource.Files, o origin) (text string, first, last int) {
 	t.Helper()
 	if o.script != "" {
-		return o.script, 0, len(source.Lines(o.script)) - 1
+		return o.script, 0, len(gosource.Lines(o.script)) - 1
 	}
 	if o.rejected {
 		// The storage is simulated, so show the same check in the chapter's Guard.
 		script, err := files.StringValue("guardScript")
 		require.NoError(t, err)
-		check := slices.Index(source.Lines(script), "if less(fence, seen) then")
+		check := slices.Index(gosource.Lines(script), "if less(fence, seen) then")
 		require.NotEqual(t, -1, check, "guardScript's fencing check has changed")
 		return script, check, check + 2 // if, return, end
 	}
-	decls, err := source.Files{o.file: files[o.file]}.Decls()
+	decls, err := gosource.Files{o.file: files[o.file]}.Decls()
 	require.NoError(t, err)
 	for _, d := range decls {
-		line := o.line - source.LineAt(d.FileText, d.Start)
-		if 0 <= line && line < len(source.Lines(d.String())) {
+		line := o.line - gosource.LineAt(d.FileText, d.Start)
+		if 0 <= line && line < len(gosource.Lines(d.String())) {
 			return d.String(), line, line
 		}
 	}

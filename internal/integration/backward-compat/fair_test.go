@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/04-watchdog/fair"
-	oldfair "example.com/redislock/internal/integration/compat/testdata/released/e31c5a0/fair"
+	oldfair "example.com/redislock/internal/integration/backward-compat/testdata/released/e31c5a0/fair"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
 )

@@ -10,12 +10,12 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	old03 "example.com/redislock/internal/integration/compat/testdata/released/03-safe-release"
-	old04 "example.com/redislock/internal/integration/compat/testdata/released/04-watchdog"
-	old05 "example.com/redislock/internal/integration/compat/testdata/released/05-reentrant"
-	old06 "example.com/redislock/internal/integration/compat/testdata/released/06-redlock"
-	old07 "example.com/redislock/internal/integration/compat/testdata/released/07-failover-demo"
-	oldfair "example.com/redislock/internal/integration/compat/testdata/released/e31c5a0/fair"
+	old03 "example.com/redislock/internal/integration/backward-compat/testdata/released/03-safe-release"
+	old04 "example.com/redislock/internal/integration/backward-compat/testdata/released/04-watchdog"
+	old05 "example.com/redislock/internal/integration/backward-compat/testdata/released/05-reentrant"
+	old06 "example.com/redislock/internal/integration/backward-compat/testdata/released/06-redlock"
+	old07 "example.com/redislock/internal/integration/backward-compat/testdata/released/07-failover-demo"
+	oldfair "example.com/redislock/internal/integration/backward-compat/testdata/released/e31c5a0/fair"
 	"example.com/redislock/internal/locks"
 )
 
