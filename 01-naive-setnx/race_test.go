@@ -21,7 +21,7 @@ func TestLocalMutexOversells(t *testing.T) {
 		Summary:  "Each server locks its own in-process mutex, so all three sell the last item.",
 		Steps: func(s *story.Stage) {
 			s.Key = "item:7"
-			stock := s.Resource("stock", 1)
+			stock := s.AddResource("stock", 1)
 			servers := s.Actors("S1", "S2", "S3")
 
 			for i, server := range servers {

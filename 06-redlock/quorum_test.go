@@ -18,10 +18,10 @@ import (
 // it depends on the order of the replies.
 func TestQuorumRollsBackBeforeReturning(t *testing.T) {
 	sim.Run(t, func(w *sim.World) {
-		free := w.Node("N1")
-		w.Node("N2").Set(key, "another client", ttl)
-		w.Node("N3").Set(key, "another client", ttl)
-		a := w.Client("A", free)
+		free := w.AddNode("N1")
+		w.AddNode("N2").Set(key, "another client", ttl)
+		w.AddNode("N3").Set(key, "another client", ttl)
+		a := w.AddClient("A", free)
 		var clients []redis.UniversalClient
 		for i, node := range w.Nodes() {
 			client := a.Connect(node)
@@ -40,8 +40,8 @@ func TestQuorumRollsBackBeforeReturning(t *testing.T) {
 // A node that never confirms the acquire may still have set the key.
 func TestQuorumRollsBackUnconfirmedNode(t *testing.T) {
 	sim.Run(t, func(w *sim.World) {
-		node := w.Node("N1")
-		a := w.Client("A", node)
+		node := w.AddNode("N1")
+		a := w.AddClient("A", node)
 		a.LoseReply(resp.Acquires, 100) // more often than the lock retries
 		a.Redis().AddHook(sim.Delay(time.Millisecond))
 		locker, err := redlock.New([]redis.UniversalClient{a.Redis()})

@@ -22,7 +22,7 @@ func TestHolderFrozen(t *testing.T) {
 		Summary:  "A freezes just before a write. A minute later it overwrites B's update.",
 		Steps: func(s *story.Stage) {
 			s.Key = "item:7"
-			stock := s.Resource("stock", 100)
+			stock := s.AddResource("stock", 100)
 			a, b := s.Actor("A"), s.Actor("B")
 
 			a.At(0).TryLock()

@@ -39,7 +39,7 @@ func TestNewcomerOvertakes(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.lock.Dir, func(t *testing.T) {
 			h := timeline.Run(t, func(w *sim.World) {
-				w.Node("Redis")
+				w.AddNode("Redis")
 				lockAndWorkUntil(w, tt.lock, "A", time.Minute)
 				w.At(500 * time.Millisecond)
 				lockAndWorkUntil(w, tt.lock, "B", 90*time.Second)
@@ -64,7 +64,7 @@ func lockAndWorkUntil(w *sim.World, chapter locks.Chapter, client string, until 
 	record := func(kind sim.Kind, text string) {
 		w.Record(sim.Event{Kind: kind, Client: client, Key: "lock:order:1", Text: text})
 	}
-	c := w.Client(client, w.Nodes()[0])
+	c := w.AddClient(client, w.Nodes()[0])
 	locker := chapter.New(locks.Options{}, c.Redis())
 	c.Do(func() {
 		record(sim.Call, "Lock")

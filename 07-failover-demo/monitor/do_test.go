@@ -22,8 +22,8 @@ import (
 // and releases after a panic.
 func TestDo(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		c := w.Client("A", node)
+		node := w.AddNode("Redis")
+		c := w.AddClient("A", node)
 		m := monitor.New()
 		locker03 := monitor.Wrap(m, "orders", saferelease.New(c.Redis()), errs03)
 		locker04 := monitor.Wrap(m, "orders", watchdog.New(c.Redis()), errs04)
@@ -85,7 +85,7 @@ func TestDo(t *testing.T) {
 // This uses chapter 03, which has no lease context that could cancel the work instead of Do.
 func TestDoCancelsWorkBeforeRelease(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		c := w.Client("A", w.Node("Redis"))
+		c := w.AddClient("A", w.AddNode("Redis"))
 		var work context.Context
 		checkRelease := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 			if work != nil { // this is the release

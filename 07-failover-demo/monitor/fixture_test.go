@@ -18,7 +18,7 @@ type fixture struct {
 }
 
 func newFixture(w *sim.World) *fixture {
-	return &fixture{World: w, node: w.Node("Redis"), monitor: monitor.New()}
+	return &fixture{World: w, node: w.AddNode("Redis"), monitor: monitor.New()}
 }
 
 // client is a simulated process with a monitored locker.
@@ -30,7 +30,7 @@ type client[H monitor.Handle] struct {
 }
 
 func (f *fixture) hookedClient(name string) *sim.Client {
-	c := f.Client(name, f.node)
+	c := f.AddClient(name, f.node)
 	c.Redis().AddHook(f.monitor.Hook("redis"))
 	return c
 }

@@ -18,9 +18,9 @@ import (
 // loss.
 func TestEachReentrantLevelIsCounted(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		m := monitor.New()
-		c := w.Client("A", node)
+		c := w.AddClient("A", node)
 		c.Redis().AddHook(m.Hook("redis"))
 		locker := monitor.Wrap(m, "orders", reentrant.New(c.Redis()), errs05)
 		ctx := reentrant.WithOwner(ctx)
@@ -47,7 +47,7 @@ func TestEachReentrantLevelIsCounted(t *testing.T) {
 func TestOldestHold(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		m := monitor.New(monitor.WithTooLong(time.Minute))
-		rdb := w.Client("A", w.Node("Redis")).Redis()
+		rdb := w.AddClient("A", w.AddNode("Redis")).Redis()
 		locker := monitor.Wrap(m, "orders", watchdog.New(rdb), errs04)
 		begin := time.Now()
 		var held []*monitor.Lock[*watchdog.Lock]
@@ -97,7 +97,7 @@ func TestWithTooLongFor(t *testing.T) {
 			monitor.WithTooLong(time.Minute),
 			monitor.WithTooLongFor("reports", time.Hour),
 		)
-		c := w.Client("A", w.Node("Redis"))
+		c := w.AddClient("A", w.AddNode("Redis"))
 		for _, name := range []string{"orders", "reports"} {
 			locker := monitor.Wrap(m, name, watchdog.New(c.Redis()), errs04)
 			lock, err := locker.TryLock(ctx, name, ttl)

@@ -18,8 +18,8 @@ import (
 func TestTimeoutsAreAttributedToTheHungNode(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		m := monitor.New()
-		nodes := []*sim.Node{w.Node("N1"), w.Node("N2"), w.Node("N3")}
-		a := w.Client("A", nodes[0])
+		nodes := []*sim.Node{w.AddNode("N1"), w.AddNode("N2"), w.AddNode("N3")}
+		a := w.AddClient("A", nodes[0])
 		clients := []redis.UniversalClient{a.Redis(), a.Connect(nodes[1]), a.Connect(nodes[2])}
 		const hung = 1 // the index of redis-2
 		nodes[hung].Hang()
@@ -50,10 +50,10 @@ func TestTimeoutsAreAttributedToTheHungNode(t *testing.T) {
 func TestOneNodeOfFiveHangs(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		m := monitor.New()
-		a := w.Client("A", w.Node("N1"))
+		a := w.AddClient("A", w.AddNode("N1"))
 		clients := []redis.UniversalClient{a.Redis()}
 		for i := range 4 {
-			clients = append(clients, a.Connect(w.Node(fmt.Sprint("N", i+2))))
+			clients = append(clients, a.Connect(w.AddNode(fmt.Sprint("N", i+2))))
 		}
 		for i, rdb := range clients {
 			rdb.AddHook(m.Hook(fmt.Sprint("redis-", i+1)))

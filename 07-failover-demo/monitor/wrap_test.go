@@ -46,14 +46,14 @@ func TestWrapsEveryChapter(t *testing.T) {
 }
 
 func checkEachOutcomeCountsOnce(t *testing.T, w *sim.World, chapter locks.Chapter) {
-	node := w.Node("Redis")
+	node := w.AddNode("Redis")
 	m := monitor.New()
 	errs := monitor.Errors{
 		NotAcquired: chapter.ErrNotAcquired, NotHeld: chapter.ErrNotHeld,
 		Expired: chapter.ErrExpired, Stolen: chapter.ErrStolen,
 	}
 	newLocker := func(client string) *monitor.Locker[locks.Lock] {
-		rdb := w.Client(client, node).Redis()
+		rdb := w.AddClient(client, node).Redis()
 		return monitor.Wrap(m, "orders", chapter.New(locks.Options{}, rdb), errs)
 	}
 	a, b := newLocker("A"), newLocker("B")
@@ -147,9 +147,9 @@ func TestHandlesAndErrorsPassThrough(t *testing.T) {
 // loss cancels the work.
 func TestWrappedTwice(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		m := monitor.New()
-		inner := monitor.Wrap(m, "orders", watchdog.New(w.Client("A", node).Redis()), errs04)
+		inner := monitor.Wrap(m, "orders", watchdog.New(w.AddClient("A", node).Redis()), errs04)
 		locker := monitor.Wrap(m, "all", inner, errs04)
 		lock, err := locker.Lock(ctx, "order:1", ttl)
 		require.NoError(t, err)

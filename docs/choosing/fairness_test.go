@@ -15,10 +15,10 @@ import (
 // C arrives just after A releases and acquires at once, while B is still backing off.
 func TestNewcomerOvertakes(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		var order []string
 		holdUntil := func(name string, until time.Duration) {
-			client := w.Client(name, node)
+			client := w.AddClient(name, node)
 			client.Do(func() {
 				err := watchdog.New(client.Redis()).Do(ctx, key, ttl, func(context.Context) error {
 					order = append(order, name)

@@ -37,11 +37,11 @@ func runConcurrently(
 ) (succeeded int, final string) {
 	t.Helper()
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		node.Set(key, initial, 0)
 		results := make(chan bool, numClients)
 		for i := range numClients {
-			client := w.Client(fmt.Sprintf("S%d", i+1), node)
+			client := w.AddClient(fmt.Sprintf("S%d", i+1), node)
 			client.Then(func() {
 				ok, err := op(client.Redis())
 				assert.NoError(t, err)

@@ -24,10 +24,10 @@ func TestOneLeaderAtATime(t *testing.T) {
 	}
 
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		ctx, cancel := context.WithCancel(ctx)
 		startCandidate := func(name string) *sim.Client {
-			client := w.Client(name, node)
+			client := w.AddClient(name, node)
 			client.Then(func() {
 				lead(ctx, watchdog.New(client.Redis()), func(ctx context.Context) error {
 					record(name + " leads")

@@ -49,10 +49,10 @@ func TestSeveralLocksOrNone(t *testing.T) {
 	for _, chapter := range []string{"03", "04", "05", "06", "07"} {
 		t.Run(chapter, func(t *testing.T) {
 			history := timeline.Run(t, func(w *sim.World) {
-				node := w.Node("N1")
-				client := w.Client("A", node)
+				node := w.AddNode("N1")
+				client := w.AddClient("A", node)
 				do := chapterDo(t, chapter, []redis.UniversalClient{
-					client.Redis(), client.Connect(w.Node("N2")), client.Connect(w.Node("N3")),
+					client.Redis(), client.Connect(w.AddNode("N2")), client.Connect(w.AddNode("N3")),
 				})
 				keys := []string{"c", "a", "b", "a"}
 				runs := 0
@@ -141,9 +141,9 @@ func contend(
 	keys := [][]string{{"order:1", "item:7"}, {"item:7", "order:1"}}
 	errs := make([]error, 2)
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		for i, name := range []string{"A", "B"} {
-			client := w.Client(name, node)
+			client := w.AddClient(name, node)
 			client.Then(func() {
 				ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 				defer cancel()

@@ -28,8 +28,8 @@ func TestOptimisticLockingNeedsNoLock(t *testing.T) {
 // B sells the last item while A is paused between its read and its write.
 func TestOptimisticLockingDetectsConflict(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		a, b := w.Client("A", node), w.Client("B", node)
+		node := w.AddNode("Redis")
+		a, b := w.AddClient("A", node), w.AddClient("B", node)
 		node.Set(key, "1", 0)
 
 		var errA, errB error

@@ -101,7 +101,7 @@ func TestConditionalStoresRejectStaleWrite(t *testing.T) {
 // setUp creates five independent nodes and two clients.
 func setUp(w *sim.World) (nodes []*sim.Node, a, b *client) {
 	for i := range 5 {
-		nodes = append(nodes, w.Node(fmt.Sprintf("N%d", i+1)))
+		nodes = append(nodes, w.AddNode(fmt.Sprintf("N%d", i+1)))
 	}
 	return nodes, newClient(w, "A", nodes), newClient(w, "B", nodes)
 }
@@ -115,7 +115,7 @@ type client struct {
 
 func newClient(w *sim.World, name string, nodes []*sim.Node) *client {
 	noRetries := func(o *redis.Options) { o.MaxRetries = -1 }
-	c := &client{Client: w.Client(name, nodes[0], noRetries)}
+	c := &client{Client: w.AddClient(name, nodes[0], noRetries)}
 	c.conns = append(c.conns, c.Redis())
 	for _, node := range nodes[1:] {
 		c.conns = append(c.conns, c.Connect(node, noRetries))

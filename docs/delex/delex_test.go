@@ -34,8 +34,8 @@ func unlock(c *sim.Client) (err error) {
 // Chapter 02's race: A's release arrives after B has acquired the lock, and deletes nothing.
 func TestLateDelexKeepsTheNextHoldersKey(t *testing.T) {
 	h := timeline.Run(t, func(w *sim.World) {
-		n := w.Node("Redis")
-		a, b, c := w.Client("A", n), w.Client("B", n), w.Client("C", n)
+		n := w.AddNode("Redis")
+		a, b, c := w.AddClient("A", n), w.AddClient("B", n), w.AddClient("C", n)
 		require.True(t, tryLock(a))
 		w.At(29500 * time.Millisecond)
 		a.PauseBefore(resp.Releases)
@@ -57,8 +57,8 @@ func TestLateDelexKeepsTheNextHoldersKey(t *testing.T) {
 // Unlike chapter 03's script, DELEX replies 0 in both cases.
 func TestDelexCannotDistinguishExpiredFromStolen(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		n := w.Node("Redis")
-		a, b := w.Client("A", n), w.Client("B", n)
+		n := w.AddNode("Redis")
+		a, b := w.AddClient("A", n), w.AddClient("B", n)
 		require.True(t, tryLock(a))
 		w.At(31 * time.Second)
 		require.Equal(t, errNotHeld, unlock(a), "the key has expired")
@@ -71,8 +71,8 @@ func TestDelexCannotDistinguishExpiredFromStolen(t *testing.T) {
 // After a lost reply, go-redis retries and finds no key, so a successful release reports a loss.
 func TestRetriedDelexReportsALoss(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		n := w.Node("Redis")
-		a, b := w.Client("A", n), w.Client("B", n)
+		n := w.AddNode("Redis")
+		a, b := w.AddClient("A", n), w.AddClient("B", n)
 		require.True(t, tryLock(a))
 		w.At(time.Second)
 		a.LoseReply(resp.Releases, 1)

@@ -20,11 +20,11 @@ func TestConvoy(t *testing.T) {
 	const workers, work = 50, 2 * time.Millisecond
 	var total time.Duration
 	timeline.Run(t, func(w *sim.World) {
-		n := w.Node("Redis")
+		n := w.AddNode("Redis")
 		start := time.Now()
 		done := make(chan time.Duration, workers)
 		for i := range workers {
-			c := w.Client(fmt.Sprintf("W%d", i+1), n)
+			c := w.AddClient(fmt.Sprintf("W%d", i+1), n)
 			c.Then(func() {
 				locker := watchdog.New(c.Redis())
 				err := locker.Do(context.Background(), "item:7", ttl, func(context.Context) error {

@@ -44,9 +44,9 @@ func TestNightlyJob(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			var runs atomic.Int32
 			timeline.Show(t, func(w *sim.World) {
-				n := w.Node("Redis")
+				n := w.AddNode("Redis")
 				for i, pod := range []string{"pod 1", "pod 2", "pod 3"} {
-					p := w.Client(pod, n)
+					p := w.AddClient(pod, n)
 					w.At(time.Duration(i) * 100 * time.Millisecond)
 					p.Then(func() {
 						tt.guard(context.Background(), p.Redis(), pod, func() {

@@ -16,9 +16,9 @@ import (
 // startNodes starts n simulated nodes and connects one process to all of them.
 func startNodes(w *sim.World, n int) (clients []*redis.Client) {
 	for i := range n {
-		w.Node(fmt.Sprint("N", i+1))
+		w.AddNode(fmt.Sprint("N", i+1))
 	}
-	process := w.Client("A", w.Nodes()[0])
+	process := w.AddClient("A", w.Nodes()[0])
 	for _, node := range w.Nodes() {
 		rdb := process.Connect(node, func(o *redis.Options) { o.ContextTimeoutEnabled = true })
 		clients = append(clients, rdb.(*redis.Client))

@@ -40,8 +40,8 @@ func TestTenLines(t *testing.T) {
 // The lock looks busy, so the caller should unlock even after an error.
 func TestTenLinesAfterLostReply(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
-		n := w.Node("Redis")
-		a := w.Client("A", n)
+		n := w.AddNode("Redis")
+		a := w.AddClient("A", n)
 		a.LoseReply(resp.Named("SET"), 1)
 		a.Then(func() {
 			ctx, rdb := context.Background(), a.Redis().(*redis.Client)

@@ -68,8 +68,8 @@ func TestMinimalWatchdog(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
-				node := w.Node("Redis")
-				a := w.Client("A", node)
+				node := w.AddNode("Redis")
+				a := w.AddClient("A", node)
 				rdb := a.Redis().(*redis.Client)
 				job := func(ctx context.Context) error {
 					select {

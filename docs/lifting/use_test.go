@@ -41,8 +41,8 @@ func TestOrderLockTranslatesErrors(t *testing.T) {
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
-				n := w.Node("Redis")
-				a := w.Client("A", n)
+				n := w.AddNode("Redis")
+				a := w.AddClient("A", n)
 				if tt.before != nil {
 					tt.before(n)
 				}
@@ -71,8 +71,8 @@ func TestOrderLockTranslatesErrors(t *testing.T) {
 
 func TestOrderLockReportsLoss(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		n := w.Node("Redis")
-		a := w.Client("A", n)
+		n := w.AddNode("Redis")
+		a := w.AddClient("A", n)
 		var err error
 		a.Do(func() {
 			locker := lock.New(a.Redis())
@@ -101,8 +101,8 @@ func TestLogged(t *testing.T) {
 	defer slog.SetDefault(slog.Default())
 	slog.SetDefault(slog.New(slog.NewTextHandler(log, nil)))
 	timeline.Run(t, func(w *sim.World) {
-		n := w.Node("Redis")
-		a := w.Client("A", n)
+		n := w.AddNode("Redis")
+		a := w.AddClient("A", n)
 		locker := lock.New(a.Redis(), lock.WithHolder("pod-7"))
 		var err error
 		a.Do(func() {
@@ -132,7 +132,7 @@ func TestLogged(t *testing.T) {
 
 func TestShortWaitReportsLossDuringPartition(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		a := w.Client("A", w.Node("Redis"))
+		a := w.AddClient("A", w.AddNode("Redis"))
 		var err error
 		a.Do(func() {
 			locker := lock.New(a.Redis())
@@ -150,8 +150,8 @@ func TestShortWaitReportsLossDuringPartition(t *testing.T) {
 
 func TestShortWaitDoesNotLimitTheWork(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		n := w.Node("Redis")
-		a, b := w.Client("A", n), w.Client("B", n)
+		n := w.AddNode("Redis")
+		a, b := w.AddClient("A", n), w.AddClient("B", n)
 		var errA, errB, errLost error
 		a.Do(func() {
 			locker := lock.New(a.Redis())

@@ -38,7 +38,7 @@ func (at *attempt) acquired() bool { return at.result() == nil }
 
 func newProcess(tr *trial, name string) *process {
 	p := &process{trial: tr}
-	p.Client = tr.world.Client(name, tr.redis, p.link.configure)
+	p.Client = tr.world.AddClient(name, tr.redis, p.link.configure)
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p
 }

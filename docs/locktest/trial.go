@@ -74,7 +74,7 @@ func (tr *trial) run(t *testing.T) error {
 // simulate sets up the world and runs the scenario's steps in it.
 func (tr *trial) simulate(w *sim.World) {
 	tr.world = w
-	tr.redis = w.Node("Redis")
+	tr.redis = w.AddNode("Redis")
 	tr.faults = make(chan struct{}, 1)
 	tr.a = newProcess(tr, "A")
 	tr.b = newProcess(tr, "B")

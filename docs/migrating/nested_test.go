@@ -45,9 +45,9 @@ func TestReplaceAnotherLock(t *testing.T) {
 				completed.Add(1)
 			}
 			timeline.Run(t, func(w *sim.World) {
-				node := w.Node("Redis")
+				node := w.AddNode("Redis")
 				for i, names := range tt.pods {
-					pod := w.Client(fmt.Sprintf("pod %d", i+1), node)
+					pod := w.AddClient(fmt.Sprintf("pod %d", i+1), node)
 					w.At(time.Duration(i) * time.Second)
 					pod.Then(func() {
 						locker := lock.New(pod.Redis())

@@ -33,7 +33,7 @@ func newClient(w *sim.World, name string, readTimeout time.Duration) *client {
 		o.ContextTimeoutEnabled = true
 		o.ReadTimeout = readTimeout
 	}
-	c := &client{Client: w.Client(name, w.Nodes()[0], configure)}
+	c := &client{Client: w.AddClient(name, w.Nodes()[0], configure)}
 	c.rdb = c.Redis().(*redis.Client)
 	c.nodes = []*redis.Client{c.rdb}
 	for _, node := range w.Nodes()[1:] {
@@ -48,7 +48,7 @@ const defaultTimeout = 2 * time.Second
 func withOneNode(t *testing.T, steps func(w *sim.World, node *sim.Node, a, b *client)) {
 	t.Helper()
 	timeline.Show(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		steps(w, node, newClient(w, "A", defaultTimeout), newClient(w, "B", defaultTimeout))
 	})
 }
@@ -59,7 +59,7 @@ func withFiveNodes(t *testing.T, readTimeout time.Duration,
 	t.Helper()
 	timeline.Show(t, func(w *sim.World) {
 		for i := range 5 {
-			w.Node(fmt.Sprint("N", i+1))
+			w.AddNode(fmt.Sprint("N", i+1))
 		}
 		steps(w, w.Nodes(), newClient(w, "A", readTimeout), newClient(w, "B", readTimeout))
 	})

@@ -80,7 +80,7 @@ func simulate(t *testing.T, ch locks.Chapter, c testCase) result {
 	}
 	var r result
 	history := sim.Run(t, func(w *sim.World) {
-		f := newFixture(ch, simServer{w.Node("Redis"), w})
+		f := newFixture(ch, simServer{w.AddNode("Redis"), w})
 		f.world = w
 		w.AtEnd(f.stopWatchdogs)
 		r = f.run(c)

@@ -15,7 +15,7 @@ type simServer struct {
 }
 
 func (s simServer) Connect(name string, opts ...redisOption) link {
-	return simLink{s.world.Client(name, s.Node, opts...), s.world}
+	return simLink{s.world.AddClient(name, s.Node, opts...), s.world}
 }
 
 func (s simServer) ExhaustMemory()       { s.Refuse(replyOOM) }

@@ -41,9 +41,9 @@ type Client struct {
 	messagesToLose int
 }
 
-// Client adds a client that is connected to n. Its go-redis client has the default timeouts and
+// AddClient adds a client that is connected to n. Its go-redis client has the default timeouts and
 // retries, with a fixed backoff of 100 ms; opts can change them.
-func (w *World) Client(name string, n *Node, opts ...func(*redis.Options)) *Client {
+func (w *World) AddClient(name string, n *Node, opts ...func(*redis.Options)) *Client {
 	c := &Client{w: w, name: name, conns: map[*conn]bool{}}
 	w.mu.Lock()
 	w.clients = append(w.clients, c)

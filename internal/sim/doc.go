@@ -6,8 +6,8 @@
 //
 // # Scenarios
 //
-// [Run] creates a [World]. A scenario adds servers with [World.Node] and client processes with
-// [World.Client], runs code on a client with [Client.Do], injects faults, and advances the clock
+// [Run] creates a [World]. A scenario adds servers with [World.AddNode] and client processes with
+// [World.AddClient], runs code on a client with [Client.Do], injects faults, and advances the clock
 // with [World.At]. Give each step its own time: goroutines that wake at the same instant run in no
 // particular order.
 //

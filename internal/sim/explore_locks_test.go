@@ -106,16 +106,16 @@ func toyPlan(clients string, l toyLock) Plan {
 	return Plan{
 		TTL: ttl, MaxSchedules: exhaustive,
 		Setup: func(w *World) []Process {
-			n := w.Node("Redis")
+			n := w.AddNode("Redis")
 			var processes []Process
 			for i, name := range strings.Split(clients, "") {
-				c := w.Client(name, n)
+				c := w.AddClient(name, n)
 				processes = append(processes, Process{Client: c, Run: func() { l.run(c, tokenOf(i)) }})
 			}
 			return processes
 		},
 		Final: func(w *World) {
-			z := w.Client("Z", w.Nodes()[0])
+			z := w.AddClient("Z", w.Nodes()[0])
 			z.Do(func() {
 				if ok, _ := l.acquire(z, tokenOf(99)); !ok {
 					w.Record(Event{Kind: Return, Client: "Z", Key: "k", Outcome: Failed, Text: StillBusy})
@@ -152,11 +152,11 @@ func quorumPlanWithTTL(keyTTL time.Duration, clients string, nodes, quorum int) 
 		TTL: ttl, MaxSchedules: exhaustive,
 		Setup: func(w *World) []Process {
 			for i := range nodes {
-				w.Node("N" + string(rune('1'+i)))
+				w.AddNode("N" + string(rune('1'+i)))
 			}
 			var processes []Process
 			for i, name := range strings.Split(clients, "") {
-				c := w.Client(name, w.Nodes()[0], noRetries)
+				c := w.AddClient(name, w.Nodes()[0], noRetries)
 				rdbs := []redis.UniversalClient{c.Redis()}
 				for _, n := range w.Nodes()[1:] {
 					rdbs = append(rdbs, c.Connect(n, noRetries))
@@ -201,9 +201,9 @@ var lostUpdatePlan = Plan{TTL: ttl, MaxSchedules: exhaustive, Setup: setUpLostUp
 
 func setUpLostUpdate(w *World) []Process {
 	var processes []Process
-	n, r := w.Node("Redis"), w.Resource("stock", 5)
+	n, r := w.AddNode("Redis"), w.AddResource("stock", 5)
 	for _, name := range []string{"A", "B"} {
-		c := w.Client(name, n)
+		c := w.AddClient(name, n)
 		processes = append(processes, Process{Client: c, Run: func() {
 			c.Work()
 			seen, _ := c.Read(r, 0)

@@ -200,7 +200,7 @@ func TestRenewalsAreSteps(t *testing.T) {
 // Two equal requests are not interchangeable, because the client may have timed out on one.
 func TestSendTimeIsPartOfTheState(t *testing.T) {
 	p := Plan{TTL: ttl, Budget: Budget{Renewals: 2}, Setup: func(w *World) []Process {
-		a := w.Client("A", w.Node("Redis"))
+		a := w.AddClient("A", w.AddNode("Redis"))
 		return []Process{{Client: a, Run: func() {
 			_, _ = setWithTTL(a, tokenOf(1))
 			w.Record(Event{Kind: Enter, Client: "A", Key: "k", LeaseEnd: Forever})
@@ -252,7 +252,7 @@ func TestNodesCommute(t *testing.T) {
 // The names of concurrent requests to one node do not depend on goroutine scheduling.
 func TestRequestsToOneNode(t *testing.T) {
 	p := Plan{TTL: ttl, Setup: func(w *World) []Process {
-		a := w.Client("A", w.Node("Redis"))
+		a := w.AddClient("A", w.AddNode("Redis"))
 		return []Process{{Client: a, Run: func() {
 			for _, key := range []string{"j", "k", "i"} {
 				go a.Redis().Get(ctx, key)
@@ -273,7 +273,7 @@ func TestRequestsToOneNode(t *testing.T) {
 
 func TestWaitStepEndsWhenTheProgramReturns(t *testing.T) {
 	p := Plan{TTL: ttl, MaxSchedules: 100, Setup: func(w *World) []Process {
-		a := w.Client("A", w.Node("Redis"))
+		a := w.AddClient("A", w.AddNode("Redis"))
 		return []Process{{Client: a, Run: func() { time.Sleep(7 * sec) }}}
 	}}
 	r := Explore(t, p)
@@ -284,7 +284,7 @@ func TestWaitStepEndsWhenTheProgramReturns(t *testing.T) {
 // A key without an owner, such as a fencing counter, is part of the state.
 func TestCountersAreState(t *testing.T) {
 	p := Plan{TTL: ttl, Setup: func(w *World) []Process {
-		a := w.Client("A", w.Node("Redis"))
+		a := w.AddClient("A", w.AddNode("Redis"))
 		return []Process{{Client: a, Run: func() {
 			a.Redis().Eval(ctx, "redis.call('INCR', KEYS[2]); return 0", []string{"k", "count"})
 		}}}

@@ -289,8 +289,8 @@ func TestFaults(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			h := Run(t, func(w *World) {
-				n := w.Node("Redis")
-				tt.scenario(w, n, w.Client("A", n), w.Client("B", n, noRetries))
+				n := w.AddNode("Redis")
+				tt.scenario(w, n, w.AddClient("A", n), w.AddClient("B", n, noRetries))
 			})
 			require.Equal(t, strings.ReplaceAll(strings.TrimSpace(tt.want), "\t", ""), transcript(h))
 		})
@@ -301,7 +301,7 @@ func TestFaults(t *testing.T) {
 func TestRequestDuringFreeze(t *testing.T) {
 	for thaw, arrives := range map[time.Duration]bool{3 * sec: true, 9 * sec: false} {
 		h := Run(t, func(w *World) {
-			a := w.Client("A", w.Node("Redis"), noRetries, func(o *redis.Options) {
+			a := w.AddClient("A", w.AddNode("Redis"), noRetries, func(o *redis.Options) {
 				o.WriteTimeout = 5 * sec
 			})
 			setNX(a, 1) // Open the connection.
@@ -321,8 +321,8 @@ func TestRequestDuringFreeze(t *testing.T) {
 
 func TestRestartFlushesScripts(t *testing.T) {
 	Run(t, func(w *World) {
-		n := w.Node("Redis")
-		a := w.Client("A", n)
+		n := w.AddNode("Redis")
+		a := w.AddClient("A", n)
 		script := redis.NewScript("return 1")
 		a.Do(func() { require.NoError(w, script.Load(ctx, a.Redis()).Err()) })
 		a.Do(func() { require.NoError(w, script.EvalSha(ctx, a.Redis(), nil).Err()) })

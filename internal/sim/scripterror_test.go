@@ -10,7 +10,7 @@ import (
 // and one-line error messages.
 func TestScriptsRunAsInRedis(t *testing.T) {
 	Run(t, func(w *World) {
-		rdb := w.Client("A", w.Node("Redis")).Redis()
+		rdb := w.AddClient("A", w.AddNode("Redis")).Redis()
 		for _, tt := range []struct {
 			script string
 			want   any

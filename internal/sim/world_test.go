@@ -14,8 +14,8 @@ import (
 // Keys expire exactly on time, and are recorded in order of time and then of node.
 func TestExpiries(t *testing.T) {
 	h := Run(t, func(w *World) {
-		n, o := w.Node("N"), w.Node("O")
-		a := w.Client("A", n)
+		n, o := w.AddNode("N"), w.AddNode("O")
+		a := w.AddClient("A", n)
 		second := a.Connect(o)
 		a.Do(func() {
 			a.Redis().Set(ctx, "k", "1", 3*sec)
@@ -41,8 +41,8 @@ func TestExpiries(t *testing.T) {
 // A token is named after the client that first sent it, in both commands and replies.
 func TestTokenLabels(t *testing.T) {
 	h := Run(t, func(w *World) {
-		n := w.Node("Redis")
-		a, b := w.Client("A", n), w.Client("AB", n)
+		n := w.AddNode("Redis")
+		a, b := w.AddClient("A", n), w.AddClient("AB", n)
 		a.Do(func() {
 			a.Redis().Set(ctx, "k", tokenOf(1), 0)
 			a.Redis().Set(ctx, "j", tokenOf(3), 0)
@@ -80,8 +80,8 @@ func TestTokenLabels(t *testing.T) {
 // Writing a new value changes a key's owner. Reading it or extending its TTL does not.
 func TestOwners(t *testing.T) {
 	h := Run(t, func(w *World) {
-		n := w.Node("Redis")
-		a, b := w.Client("A", n), w.Client("B", n)
+		n := w.AddNode("Redis")
+		a, b := w.AddClient("A", n), w.AddClient("B", n)
 		rdbA, rdbB := a.Redis(), b.Redis()
 		a.Do(func() { rdbA.Set(ctx, "k", tokenOf(1), ttl) })
 		b.Do(func() {
@@ -118,8 +118,8 @@ func TestOwners(t *testing.T) {
 
 func TestResourceRejectsStaleTokens(t *testing.T) {
 	h := Run(t, func(w *World) {
-		n, r := w.Node("Redis"), w.Resource("stock", 7)
-		a, b := w.Client("A", n), w.Client("B", n)
+		n, r := w.AddNode("Redis"), w.AddResource("stock", 7)
+		a, b := w.AddClient("A", n), w.AddClient("B", n)
 		a.Read(r, 0)
 		b.Read(r, 2)
 		b.Write(r, 6, 2)
@@ -136,7 +136,7 @@ func TestResourceRejectsStaleTokens(t *testing.T) {
 
 func TestNothingIsRecordedAfterTheScenario(t *testing.T) {
 	h := Run(t, func(w *World) {
-		a := w.Client("A", w.Node("Redis"))
+		a := w.AddClient("A", w.AddNode("Redis"))
 		a.PauseBefore(resp.Any)
 		a.Do(func() {
 			defer w.Record(Event{Kind: Call, Text: "after the end"})
@@ -152,7 +152,7 @@ func TestNothingIsRecordedAfterTheScenario(t *testing.T) {
 func TestDeliveringTwiceFailsTheTest(t *testing.T) {
 	if os.Getenv("SIM_WRONG_USE") != "" {
 		Run(t, func(w *World) {
-			a := w.Client("A", w.Node("N"))
+			a := w.AddClient("A", w.AddNode("N"))
 			late := a.DeliverLate(gets)
 			get(a)
 			late.Deliver()

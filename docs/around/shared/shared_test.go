@@ -31,7 +31,7 @@ func onTenServers(t *testing.T, w *sim.World, node *sim.Node, handler func(*sim.
 	t.Helper()
 	var finished atomic.Int32
 	for i := range 10 {
-		c := w.Client(fmt.Sprintf("server %d", i+1), node)
+		c := w.AddClient(fmt.Sprintf("server %d", i+1), node)
 		c.Then(func() {
 			handler(c)
 			finished.Add(1)
@@ -55,7 +55,7 @@ func TestCached(t *testing.T) {
 		return "95", nil
 	}
 	timeline.Run(t, func(w *sim.World) {
-		onTenServers(t, w, w.Node("Redis"), func(c *sim.Client) {
+		onTenServers(t, w, w.AddNode("Redis"), func(c *sim.Client) {
 			price, err := cachedPrice(c, fill)
 			assert.NoError(t, err)
 			assert.Equal(t, "95", price)
@@ -75,7 +75,7 @@ func TestCachedAfterAnError(t *testing.T) {
 		return "95", nil
 	}
 	timeline.Run(t, func(w *sim.World) {
-		onTenServers(t, w, w.Node("Redis"), func(c *sim.Client) {
+		onTenServers(t, w, w.AddNode("Redis"), func(c *sim.Client) {
 			if _, err := cachedPrice(c, fill); err != nil {
 				assert.ErrorIs(t, err, errDatabase)
 				failures.Add(1)
@@ -88,7 +88,7 @@ func TestCachedAfterAnError(t *testing.T) {
 
 func TestCachedDiscardsPartialResult(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		c := w.Client("A", w.Node("Redis"))
+		c := w.AddClient("A", w.AddNode("Redis"))
 		price, err := cachedPrice(c, func(context.Context) (string, error) {
 			return "9", errDatabase
 		})
@@ -111,8 +111,8 @@ func TestCachedWhileThePriceChanges(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
-				node := w.Node("Redis")
-				a, b := w.Client("A", node), w.Client("B", node)
+				node := w.AddNode("Redis")
+				a, b := w.AddClient("A", node), w.AddClient("B", node)
 				var price atomic.Int32
 				price.Store(95)
 				slowFill := func(context.Context) (string, error) {
@@ -161,7 +161,7 @@ func TestAccessToken(t *testing.T) {
 		return Tokens{Access: "access 2", Refresh: "refresh 2", Lasts: time.Hour}, nil
 	}
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		node.Set(refreshKey, "refresh 1", time.Hour)
 		onTenServers(t, w, node, func(c *sim.Client) {
 			access, err := AccessToken(ctx, c.Redis(), watchdog.New(c.Redis()), "shop", refresh)
@@ -175,9 +175,9 @@ func TestAccessToken(t *testing.T) {
 // A failure to store the new tokens must be reported, because the old refresh token is spent.
 func TestAccessTokenIsNotStored(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		node.Set(refreshKey, "refresh 1", time.Hour)
-		rdb := w.Client("A", node).Redis()
+		rdb := w.AddClient("A", node).Redis()
 		refresh := func(context.Context, string) (Tokens, error) {
 			node.Refuse("OOM command not allowed when used memory > 'maxmemory'.")
 			return Tokens{Access: "access 2", Refresh: "refresh 2", Lasts: time.Hour}, nil

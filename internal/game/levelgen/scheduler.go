@@ -39,7 +39,7 @@ func newScheduler(spec LevelSpec, w *sim.World) *scheduler {
 	ch, _ := locks.ByNumber(spec.Lock)
 	s := &scheduler{LevelSpec: spec, Stage: story.NewStage(w, ch)}
 	if spec.sells {
-		s.stock = s.Resource("stock", 1)
+		s.stock = s.AddResource("stock", 1)
 	}
 	for _, name := range []string{"A", "B"} {
 		c := &client{Actor: s.Actor(name)}

@@ -18,8 +18,8 @@ import (
 // within it would turn an expiry into a successful Unlock.
 func TestExpiryIgnoresSubMillisecondTTL(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		a := w.Client("A", node)
+		node := w.AddNode("Redis")
+		a := w.AddClient("A", node)
 		lock, err := saferelease.New(a.Redis()).TryLock(ctx, "order:1", 1900*time.Microsecond)
 		require.NoError(w, err)
 		w.At(1500 * time.Microsecond)
@@ -33,8 +33,8 @@ func TestExpiryIgnoresSubMillisecondTTL(t *testing.T) {
 // retry.
 func TestExpiryCountsFromFirstRequest(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		a := w.Client("A", node)
+		node := w.AddNode("Redis")
+		a := w.AddClient("A", node)
 		a.LoseReply(resp.Acquires, 1)
 		hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 			if cmd.Name() == "eval" { // not the connection handshake
@@ -66,7 +66,7 @@ func TestWorkTimeoutMustStartBeforeDo(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
-				a := w.Client("A", w.Node("Redis"))
+				a := w.AddClient("A", w.AddNode("Redis"))
 				a.PauseAfter(resp.Acquires)
 				var err error
 				a.Do(func() {

@@ -18,8 +18,8 @@ import (
 // would be prefixed twice, lock another key, and violate mutual exclusion.
 func TestRetryDoesNotRepeatKeyPrefix(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		a, b := w.Client("A", node), w.Client("B", node)
+		node := w.AddNode("Redis")
+		a, b := w.AddClient("A", node), w.AddClient("B", node)
 		a.Redis().AddHook(sim.HookFunc(prefixKey))
 		b.Redis().AddHook(sim.HookFunc(prefixKey))
 		a.LoseRequest(resp.Acquires, 1)

@@ -15,8 +15,8 @@ import (
 // Of twenty concurrent Unlock calls, one sends the release and the others wait for its result.
 func TestConcurrentUnlocksSendOneCommand(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		lock, err := saferelease.New(w.Client("A", node).Redis()).TryLock(ctx, "order:1", ttl)
+		node := w.AddNode("Redis")
+		lock, err := saferelease.New(w.AddClient("A", node).Redis()).TryLock(ctx, "order:1", ttl)
 		require.NoError(w, err)
 
 		node.Hang() // so that all twenty calls overlap

@@ -18,9 +18,9 @@ import (
 // With Redis down, TryLock returns after one request timeout. Any rollback runs in the background.
 func TestTryLockDoesNotWaitForRollback(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		node.Crash()
-		_, err := saferelease.New(w.Client("A", node).Redis()).TryLock(ctx, "order:1", ttl)
+		_, err := saferelease.New(w.AddClient("A", node).Redis()).TryLock(ctx, "order:1", ttl)
 		require.Error(w, err)
 		require.LessOrEqual(w, w.Now(), 2*time.Second)
 	})
@@ -31,7 +31,7 @@ func TestTryLockDoesNotWaitForRollback(t *testing.T) {
 // Covers C6 in docs/faults.md.
 func TestPanicDuringRollbackIsContained(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		a := w.Client("A", w.Node("Redis"))
+		a := w.AddClient("A", w.AddNode("Redis"))
 		panicked := false
 		hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 			if cmd.Name() == "eval" && strings.HasPrefix(cmd.Args()[1].(string), "-- release") {

@@ -25,10 +25,10 @@ func TestClusterFailoverNeedsFrequentSlotReloads(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
-				old, promoted := w.Node("old"), w.Node("promoted")
+				old, promoted := w.AddNode("old"), w.AddNode("promoted")
 				// These addresses only label the simulated nodes and are never dialled.
 				nodes := map[string]*sim.Node{"10.0.0.1:6379": old, "10.0.0.2:6379": promoted}
-				a := w.Client("A", old)
+				a := w.AddClient("A", old)
 				rdb := redis.NewClusterClient(&redis.ClusterOptions{
 					ClusterStateReloadInterval: tt.reloadInterval,
 					ClusterSlots: func(context.Context) ([]redis.ClusterSlot, error) {

@@ -20,8 +20,8 @@ import (
 // never learns of the loss.
 func TestDelayedDuplicateAcquireHidesALoss(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		a, b := w.Client("A", node), w.Client("B", node)
+		node := w.AddNode("Redis")
+		a, b := w.AddClient("A", node), w.AddClient("B", node)
 		first := a.DeliverLate(resp.Acquires)
 		var lock *watchdog.Lock
 		a.Do(func() { lock, _ = watchdog.New(a.Redis()).TryLock(ctx, "order:1", ttl) })
@@ -42,7 +42,7 @@ func TestDelayedDuplicateAcquireHidesALoss(t *testing.T) {
 // A nested Lock deadlocks until its deadline, because the watchdog keeps renewing the outer lock.
 func TestNestedLockWaitsUntilItsDeadline(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		locker := watchdog.New(w.Client("A", w.Node("Redis")).Redis())
+		locker := watchdog.New(w.AddClient("A", w.AddNode("Redis")).Redis())
 		outer, err := locker.Lock(ctx, "order:1", ttl)
 		require.NoError(w, err)
 		waitCtx, cancel := context.WithTimeout(ctx, 2*time.Minute)
@@ -69,7 +69,7 @@ func TestRenewalNeedsASpareConnection(t *testing.T) {
 		t.Run(fmt.Sprint("PoolSize=", tt.poolSize), func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
 				setPoolSize := func(o *redis.Options) { o.PoolSize = tt.poolSize }
-				a := w.Client("A", w.Node("Redis"), setPoolSize)
+				a := w.AddClient("A", w.AddNode("Redis"), setPoolSize)
 				lock, err := watchdog.New(a.Redis()).TryLock(ctx, "order:1", 6*time.Second)
 				require.NoError(w, err)
 				a.DeliverLate(resp.Extends) // never delivered

@@ -31,7 +31,7 @@ type owner struct {
 // tokens, it has 32 hex digits.
 func newOwner(w *sim.World, name string, number int) *owner {
 	id := fmt.Sprintf("%030x00", number)
-	return &owner{Client: w.Client(name, w.Nodes()[0]), world: w, id: id}
+	return &owner{Client: w.AddClient(name, w.Nodes()[0]), world: w, id: id}
 }
 
 // token returns the token of the owner's nth acquisition: its ID, with n as the last two digits.

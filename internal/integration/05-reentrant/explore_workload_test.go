@@ -30,7 +30,7 @@ func (s search) plan(maxSchedules int) sim.Plan {
 }
 
 func (s search) setup(w *sim.World) []sim.Process {
-	w.Node("Redis")
+	w.AddNode("Redis")
 	var processes []sim.Process
 	for i, name := range []string{"A", "B"} {
 		o := newOwner(w, name, i+1)

@@ -43,8 +43,8 @@ func withOuterLock(t *testing.T, test func(f *fixture), opts ...reentrant.Option
 }
 
 func newFixture(w *sim.World, opts ...reentrant.Option) *fixture {
-	f := &fixture{World: w, node: w.Node("Redis"), ownerCtx: reentrant.WithOwner(ctx)}
-	f.client = w.Client("A", f.node)
+	f := &fixture{World: w, node: w.AddNode("Redis"), ownerCtx: reentrant.WithOwner(ctx)}
+	f.client = w.AddClient("A", f.node)
 	f.locker = reentrant.New(f.client.Redis(), opts...)
 	f.outer = f.mustAcquire(ttl)
 	return f

@@ -19,7 +19,7 @@ func TestReentrantAndEarlierLocksExcludeEachOther(t *testing.T) {
 		require.True(t, ok)
 		t.Run(ch.Dir, func(t *testing.T) {
 			withOuterLock(t, func(f *fixture) {
-				earlier := ch.New(locks.Options{}, f.Client("B", f.node).Redis())
+				earlier := ch.New(locks.Options{}, f.AddClient("B", f.node).Redis())
 				inner := f.mustAcquire(ttl)
 				ours := f.node.Value(redisKey)
 				_, err := earlier.TryLock(ctx, "order:1", ttl)

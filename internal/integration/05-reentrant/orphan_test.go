@@ -125,7 +125,7 @@ func TestOrphanIsRemovedThroughAnotherLocker(t *testing.T) {
 // An Unlock of the same name on another Redis does not make the owner forget an orphaned token.
 func TestOrphanOutlivesUnlockOnAnotherServer(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		elsewhere := reentrant.New(f.client.Connect(f.Node("another Redis")))
+		elsewhere := reentrant.New(f.client.Connect(f.AddNode("another Redis")))
 		late := f.client.DeliverLate(resp.Acquires)
 		_, err := f.locker.TryLock(f.ownerCtx, "order:2", ttl)
 		require.Error(f, err)

@@ -50,7 +50,7 @@ func withNodes(t *testing.T, nodes int, test func(f *fixture)) *sim.History {
 	return timeline.Run(t, func(w *sim.World) {
 		f := &fixture{World: w, start: time.Now()}
 		for i := range nodes {
-			f.nodes = append(f.nodes, w.Node(fmt.Sprintf("N%d", i+1)))
+			f.nodes = append(f.nodes, w.AddNode(fmt.Sprintf("N%d", i+1)))
 		}
 		test(f)
 	})
@@ -66,7 +66,7 @@ func (f *fixture) newClient(name string, opts ...redlock.Option) *quorumClient {
 	client := &quorumClient{}
 	var nodes []redis.UniversalClient
 	for i, n := range f.nodes {
-		link := f.Client(fmt.Sprintf("%s%d", name, i+1), n)
+		link := f.AddClient(fmt.Sprintf("%s%d", name, i+1), n)
 		client.links = append(client.links, link)
 		nodes = append(nodes, link.Redis())
 	}
@@ -79,7 +79,7 @@ func (f *fixture) newClient(name string, opts ...redlock.Option) *quorumClient {
 // redisClients returns one go-redis client per node, for tests that call redlock.New themselves.
 func (f *fixture) redisClients(opts ...func(*redis.Options)) (clients []redis.UniversalClient) {
 	for _, n := range f.nodes {
-		clients = append(clients, f.Client("A", n, opts...).Redis())
+		clients = append(clients, f.AddClient("A", n, opts...).Redis())
 	}
 	return clients
 }

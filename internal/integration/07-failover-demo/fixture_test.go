@@ -39,14 +39,14 @@ type fixture struct {
 func newFixture(w *sim.World) *fixture {
 	f := &fixture{World: w}
 	for i := range 5 {
-		f.nodes = append(f.nodes, w.Node(fmt.Sprintf("N%d", i+1)))
+		f.nodes = append(f.nodes, w.AddNode(fmt.Sprintf("N%d", i+1)))
 	}
 	return f
 }
 
 // newClient connects a client to every node and replaces f.links with its connections.
 func (f *fixture) newClient(name string, opts ...failover.Option) (*sim.Client, *failover.Locker) {
-	client := f.Client(name, f.nodes[0])
+	client := f.AddClient(name, f.nodes[0])
 	all := []redis.UniversalClient{client.Redis()}
 	for _, n := range f.nodes[1:] {
 		all = append(all, client.Connect(n))

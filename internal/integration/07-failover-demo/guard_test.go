@@ -62,7 +62,7 @@ func TestGuardKeepsNewerOfConcurrentWrites(t *testing.T) {
 // A delayed duplicate of a holder's first write overwrites its second.
 func TestGuardDoesNotOrderWritesWithSameToken(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
-		a := w.Client("A", w.Node("Redis"))
+		a := w.AddClient("A", w.AddNode("Redis"))
 		guard := failover.NewGuard(a.Redis())
 		late := a.DeliverLate(resp.Named("guard"))
 		var first, second error
@@ -86,8 +86,8 @@ func TestGuardDoesNotOrderWritesWithSameToken(t *testing.T) {
 // However many connections are idle, a write to a hung Redis costs four read timeouts.
 func TestGuardGivesUpOnHungRedis(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		rdb := w.Client("A", node, func(o *redis.Options) {
+		node := w.AddNode("Redis")
+		rdb := w.AddClient("A", node, func(o *redis.Options) {
 			o.PoolSize = 30
 			o.ReadTimeout = time.Second
 		}).Redis()

@@ -18,7 +18,7 @@ func TestLostCountersMustBeRestored(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		f := newFixture(w)
 		_, a := f.newClient("A")
-		stock := w.Resource("stock", 100)
+		stock := w.AddResource("stock", 100)
 		nextToken := func() int64 {
 			lock, err := a.TryLock(ctx, "order:1", ttl)
 			require.NoError(w, err)
@@ -59,7 +59,7 @@ func TestEmptyRestartDuplicatesToken(t *testing.T) {
 		f := newFixture(w)
 		clientA, a := f.newClient("A")
 		clientB, b := f.newClient("B")
-		stock := w.Resource("stock", 100)
+		stock := w.AddResource("stock", 100)
 		f.nodes[3].Crash()
 		f.nodes[4].Crash()
 		lockA, err := a.TryLock(ctx, "order:1", ttl) // on N1, N2 and N3
@@ -86,7 +86,7 @@ func TestLostCountersReissueOldToken(t *testing.T) {
 		f := newFixture(w)
 		clientA, a := f.newClient("A")
 		clientB, b := f.newClient("B")
-		stock := w.Resource("stock", 100)
+		stock := w.AddResource("stock", 100)
 		old, err := a.TryLock(ctx, "order:1", ttl)
 		require.NoError(w, err)
 		require.True(w, clientA.Write(stock, 99, old.Fence()))
@@ -111,7 +111,7 @@ func TestOvertakenHolderHasStaleToken(t *testing.T) {
 		f := newFixture(w)
 		clientA, a := f.newClient("A", failover.WithRequestTimeout(5*time.Second))
 		clientB, b := f.newClient("B")
-		stock := w.Resource("stock", 100)
+		stock := w.AddResource("stock", 100)
 		f.nodes[2].Set(counterKey, "4", noTTL)
 		f.nodes[3].Crash()
 		f.nodes[4].Crash()

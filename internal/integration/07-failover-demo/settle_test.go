@@ -112,7 +112,7 @@ func TestSettleChecksCounter(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		s := overlapAtN3(w)
 		n3 := s.nodes[2]
-		network := w.Client("network", n3)
+		network := w.AddClient("network", n3)
 		require.NoError(w, network.Redis().Do(ctx, s.acquireArgs...).Err())
 		require.Equal(w, "6", n3.Value(counterKey))
 		s.resumeA()

@@ -139,8 +139,8 @@ func forEach(t *testing.T, openers map[string]opener, check func(*sim.World, *si
 	for name, open := range openers {
 		t.Run(name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
-				node := w.Node("Redis")
-				check(w, node, open(w, w.Client("A", node).Redis()))
+				node := w.AddNode("Redis")
+				check(w, node, open(w, w.AddClient("A", node).Redis()))
 			})
 		})
 	}

@@ -57,10 +57,10 @@ func inSimulator(t *testing.T, nodes int, a, b version) {
 	timeline.Run(t, func(w *sim.World) {
 		var d deployment
 		for range nodes {
-			node := w.Node("Redis")
-			d.a = append(d.a, w.Client("A", node).Redis())
-			d.b = append(d.b, w.Client("B", node).Redis())
-			d.admin = append(d.admin, w.Client("admin", node).Redis())
+			node := w.AddNode("Redis")
+			d.a = append(d.a, w.AddClient("A", node).Redis())
+			d.b = append(d.b, w.AddClient("B", node).Redis())
+			d.admin = append(d.admin, w.AddClient("admin", node).Redis())
 		}
 		d.checkTakeover(w, a, b)
 	})
@@ -170,8 +170,8 @@ func TestHolderNameFormat(t *testing.T) {
 		t.Run(v.name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
 				ctx := context.Background()
-				node := w.Node("Redis")
-				lock, err := v.open(w, w.Client("A", node).Redis()).tryLock(ctx)
+				node := w.AddNode("Redis")
+				lock, err := v.open(w, w.AddClient("A", node).Redis()).tryLock(ctx)
 				require.NoError(w, err)
 				format := "[0-9a-f]{32} pod-7__shop " + time.Now().UTC().Format(time.RFC3339)
 				if v.name == locks.Reentrant.Dir {
@@ -188,7 +188,7 @@ func TestHolderNameFormat(t *testing.T) {
 func TestOldAndNewGuardsShareData(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		ctx := context.Background()
-		rdb := w.Client("A", w.Node("Redis")).Redis()
+		rdb := w.AddClient("A", w.AddNode("Redis")).Redis()
 		oldGuard, newGuard := old07.NewGuard(rdb), failover.NewGuard(rdb)
 		require.NoError(w, oldGuard.Write(ctx, "order:1", "one", 1))
 		value, err := newGuard.Read(ctx, "order:1", 2)

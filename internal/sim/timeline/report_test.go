@@ -23,7 +23,7 @@ func TestRunPrintsTheTimelineOfAFailure(t *testing.T) {
 			if os.Getenv("TIMELINE_SUBPROCESS") != "" {
 				Run(t, func(w *sim.World) {
 					w.At(time.Second)
-					w.Client("A", w.Node("Redis")).Redis().Get(w.T().Context(), key)
+					w.AddClient("A", w.AddNode("Redis")).Redis().Get(w.T().Context(), key)
 					fail(t, w)
 				})
 				return

@@ -38,10 +38,10 @@ func TestWaiterAcquiresAfterRelease(t *testing.T) {
 	for _, chapter := range []string{"01", "02", "03", "04", "fair", "05", "06", "07"} {
 		t.Run(chapter, func(t *testing.T) {
 			sim.Run(t, func(w *sim.World) {
-				node := w.Node("Redis")
-				interruptA := startHolder(t, chapter, w.Client("A", node))
-				interruptB := startHolder(t, chapter, w.Client("B", node))
-				interruptC := startHolder(t, chapter, w.Client("C", node))
+				node := w.AddNode("Redis")
+				interruptA := startHolder(t, chapter, w.AddClient("A", node))
+				interruptB := startHolder(t, chapter, w.AddClient("B", node))
+				interruptC := startHolder(t, chapter, w.AddClient("C", node))
 
 				w.At(time.Second)
 				assert.Equal(t, "busy, waiting\nstopped waiting\n", interruptC())
@@ -64,11 +64,11 @@ func TestLogOfHolderThatLosesTheLock(t *testing.T) {
 	} {
 		t.Run(chapter, func(t *testing.T) {
 			sim.Run(t, func(w *sim.World) {
-				node := w.Node("Redis")
-				interruptA := startHolder(t, chapter, w.Client("A", node))
+				node := w.AddNode("Redis")
+				interruptA := startHolder(t, chapter, w.AddClient("A", node))
 				w.At(5 * time.Second)
 				node.Delete("lock:" + lockName)
-				interruptB := startHolder(t, chapter, w.Client("B", node))
+				interruptB := startHolder(t, chapter, w.AddClient("B", node))
 				defer interruptB()
 
 				w.At(12 * time.Second)

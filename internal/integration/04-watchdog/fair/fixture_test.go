@@ -43,9 +43,9 @@ type client struct {
 func simulate(t *testing.T, scenario func(w *sim.World, a, b, c, d *client)) []string {
 	t.Helper()
 	history := timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		newClient := func(name string) *client {
-			c := w.Client(name, node)
+			c := w.AddClient(name, node)
 			locker := fair.New(c.Redis(), fair.WithHolder("pod-"+name))
 			return &client{Client: c, world: w, locker: locker, timeout: time.Minute, ttl: ttl}
 		}

@@ -37,8 +37,8 @@ func migrateSlot(w *sim.World, c *sim.Client, from, to time.Duration) {
 // to the single-key script.
 func TestReleaseFallsBackWhenMigrationFollowsOutage(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		a := w.Client("A", node)
+		node := w.AddNode("Redis")
+		a := w.AddClient("A", node)
 		migrateSlot(w, a, 100*time.Millisecond, time.Hour)
 		lock, err := fair.New(a.Redis()).TryLock(ctx, "order:1", time.Minute)
 		require.NoError(w, err)
@@ -53,9 +53,9 @@ func TestReleaseFallsBackWhenMigrationFollowsOutage(t *testing.T) {
 // queue entry must be gone after Unlock.
 func TestWaiterThatBypassedQueueLeavesNoEntry(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		node.Set(redisKey, "another client", 200*time.Millisecond)
-		a := w.Client("A", node)
+		a := w.AddClient("A", node)
 		migrateSlot(w, a, 100*time.Millisecond, 2*time.Second)
 		lock, err := fair.New(a.Redis()).Lock(ctx, "order:1", time.Minute)
 		require.NoError(w, err)

@@ -32,10 +32,10 @@ func TestRandomFaultsKeepFairness(t *testing.T) {
 }
 
 func runRandomScenario(w *sim.World, rng *rand.Rand) {
-	node := w.Node("Redis")
+	node := w.AddNode("Redis")
 	for _, name := range []string{"A", "B", "C", "D", "E"} {
 		// Waiting for a pooled connection would leak a go-redis timer into the next run.
-		c := w.Client(name, node, func(o *redis.Options) { o.PoolSize = 100 })
+		c := w.AddClient(name, node, func(o *redis.Options) { o.PoolSize = 100 })
 		scheduleWork(w, c, rng)
 		scheduleFaults(c, rng)
 	}
@@ -101,7 +101,7 @@ func scheduleFaults(c *sim.Client, rng *rand.Rand) {
 
 // publishStaleWakeups keeps sending the waiters messages that refer to their earlier polls.
 func publishStaleWakeups(w *sim.World, rng *rand.Rand) {
-	rdb := w.Client("X", w.Nodes()[0]).Redis()
+	rdb := w.AddClient("X", w.Nodes()[0]).Redis()
 	lastSeen := map[string]string{}
 	for range 100 {
 		w.At(w.Now() + randomDuration(rng, time.Second/2) + 1)

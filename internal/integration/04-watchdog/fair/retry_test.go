@@ -17,12 +17,12 @@ import (
 // The whole queue waits for the woken waiter, so it must not retry at its polling interval.
 func TestWokenWaiterRetriesQuickly(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
-		held, err := fair.New(w.Client("A", node).Redis()).TryLock(ctx, "order:1", time.Minute)
+		node := w.AddNode("Redis")
+		held, err := fair.New(w.AddClient("A", node).Redis()).TryLock(ctx, "order:1", time.Minute)
 		require.NoError(w, err)
 		time.AfterFunc(time.Second, func() { _ = held.Unlock(ctx) })
 
-		b := w.Client("B", node)
+		b := w.AddClient("B", node)
 		migrateSlot(w, b, time.Second, time.Second+time.Millisecond)
 		locker := fair.New(b.Redis(), fair.WithBackoff(10*time.Millisecond, 10*time.Second))
 		lock, err := locker.Lock(ctx, "order:1", time.Minute)
@@ -35,9 +35,9 @@ func TestWokenWaiterRetriesQuickly(t *testing.T) {
 // A's first attempt arrives after its Lock has timed out, and must not leave A in the queue.
 func TestDelayedAttemptDoesNotRequeueWaiter(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
-		node := w.Node("Redis")
+		node := w.AddNode("Redis")
 		node.Set(redisKey, "another client", time.Hour)
-		a := w.Client("A", node)
+		a := w.AddClient("A", node)
 		firstAttempt := a.DeliverLate(resp.Acquires)
 		waitCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
 		defer cancel()

@@ -34,7 +34,7 @@ func (s Chapter06) requirements() []requirement {
 // useNodes grows the trial to count nodes and connects both clients to all of them.
 func (tr *trial) useNodes(count int) []*sim.Node {
 	for n := 2; n <= count; n++ {
-		tr.world.Node(strconv.Itoa(n))
+		tr.world.AddNode(strconv.Itoa(n))
 	}
 	honourDeadlines := func(opts *redis.Options) { opts.ContextTimeoutEnabled = true }
 	for _, c := range []*client{tr.a, tr.b} {

@@ -29,7 +29,7 @@ type client struct {
 
 func newClient(w *sim.World, name string, node *sim.Node) *client {
 	c := &client{owner: "owner" + name}
-	c.Client = w.Client(name, node, c.configure)
+	c.Client = w.AddClient(name, node, c.configure)
 	c.rdb = c.Redis().(*redis.Client)
 	return c
 }

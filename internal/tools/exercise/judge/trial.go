@@ -41,7 +41,7 @@ func (tr *trial) run(t *testing.T, scenario func(*trial)) {
 		defer cancel()
 		tr.ctx = ctx
 		tr.world = w
-		tr.node = w.Node("1")
+		tr.node = w.AddNode("1")
 		tr.a = newClient(w, "A", tr.node)
 		tr.b = newClient(w, "B", tr.node)
 
