@@ -31,7 +31,7 @@ type Result struct {
 }
 
 // Test runs the scenarios and reports each one as a subtest of t.
-// It must not be called from within a synctest bubble.
+// It must not be called from within synctest.Test.
 func Test(t *testing.T, adapter Adapter) {
 	t.Helper()
 	results, err := Run(t, adapter)
@@ -73,8 +73,9 @@ func Run(t *testing.T, adapter Adapter) ([]Result, error) {
 	return results, nil
 }
 
-// maxPositions bounds the search when a lock keeps sending commands, as a watchdog does.
-const maxPositions = 12
+// maxFaultedCommands limits the trials of one scenario, because a lock with a watchdog never stops
+// sending commands.
+const maxFaultedCommands = 12
 
 // check runs the scenario with its fault at the lock's first command, then at the second, and so
 // on until a trial does not pass or the lock sends no further command.
@@ -85,7 +86,7 @@ func (s scenario) check(t *testing.T, adapter Adapter) (Result, error) {
 	if s.needs != "" && !adapter.declares(s.needs) {
 		return s.result(Skipped, "needs Adapter."+string(s.needs)), nil
 	}
-	for position := 1; position <= maxPositions; position++ {
+	for position := 1; position <= maxFaultedCommands; position++ {
 		tr := newTrial(s, adapter, position)
 		if err := tr.run(t); err != nil {
 			return Result{}, err

@@ -80,12 +80,12 @@ const (
 	// Leave: the client stops early because it has lost the lock.
 	Cancelled = "context cancelled"
 
-	// Fault of a client.
+	// Fault of a client. A freeze stops it at an arbitrary point, and a pause at a chosen command.
 	Crashes = "crashes"
 	Freezes = "freezes"
-	Thaws   = "thaws"
-	Pauses  = "pauses" // a prefix, as in "pauses before DEL"
-	Resumes = "resumes"
+	Thaws   = "thaws"   // ends a freeze
+	Pauses  = "pauses"  // a prefix, as in "pauses before DEL"
+	Resumes = "resumes" // ends a pause
 
 	// Fault of a node.
 	isSet         = "set"

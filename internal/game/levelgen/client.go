@@ -9,22 +9,22 @@ import (
 	"example.com/redislock/internal/story"
 )
 
-// client is one of the two clients that the player schedules.
+// client is one of the two simulated lock clients that the player schedules.
 type client struct {
-	*story.Actor
-	tracker    originTracker
-	acquiredAt time.Duration // when it called TryLock
+	*story.Actor               // calls the lock and records the calls in the history
+	tracker      originTracker // which code sent its latest command, for the page to highlight
+	tryLockAt    time.Duration // when it called TryLock
 }
 
-// clientState summarises a client's history.
+// clientState summarises a client's history. It determines the player's legal moves.
 type clientState struct {
-	started  bool
-	holding  bool
+	started  bool // it has called TryLock
+	holding  bool // it is in the critical section
 	sawItem  bool // the item was in stock when it read
-	inFlight bool // a command awaits delivery
-	frozen   bool
+	inFlight bool // a command waits for the player to deliver it
+	frozen   bool // it is in a GC pause
 	rejected bool // the storage rejected its write
-	done     bool
+	done     bool // it has nothing left to do: it found the lock busy, released it or crashed
 }
 
 // readsLastItem is the text of the event for a read that finds the item in stock.
@@ -42,7 +42,7 @@ func (s *scheduler) stateOf(c *client) clientState {
 			state.started = true
 		case e.Kind == sim.Enter:
 			state.holding = true
-			state.done = false
+			state.done = false // TryLock has returned, but Unlock is still to come.
 		case e.Kind == sim.Read:
 			state.sawItem = e.Text == readsLastItem
 		case e.Kind == sim.Write:
@@ -61,6 +61,7 @@ func (s *scheduler) stateOf(c *client) clientState {
 }
 
 // isSchedulerEvent reports whether e records that the scheduler delayed or delivered a command.
+// It delays a command by pausing the client just before it is sent, and delivers it by resuming.
 func isSchedulerEvent(e sim.Event) bool {
 	if e.Kind != sim.Fault {
 		return false

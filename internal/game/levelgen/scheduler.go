@@ -132,7 +132,7 @@ func (s *scheduler) step(c *client) {
 		s.finishWork(c)
 	default:
 		s.last.Action = "tries to lock"
-		c.acquiredAt = s.clock
+		c.tryLockAt = s.clock
 		c.TryLock()
 		if s.sells {
 			c.ReadIfHolding(s.stock)
@@ -171,7 +171,7 @@ func (s *scheduler) wait() {
 	s.waits++
 	for _, c := range s.clients {
 		if s.finishInTime && s.stateOf(c).holding {
-			s.World.At(c.acquiredAt + story.TTL - time.Second)
+			s.World.At(c.tryLockAt + story.TTL - time.Second)
 			c.Unlock()
 		}
 	}

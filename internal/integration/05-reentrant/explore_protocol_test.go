@@ -27,10 +27,10 @@ type owner struct {
 	depth int // how many acquisitions it believes it holds
 }
 
-// newOwner derives the ID from number, so that a search is repeatable. Like the lock's own IDs and
-// tokens, it has 32 hex digits.
-func newOwner(w *sim.World, name string, number int) *owner {
-	id := fmt.Sprintf("%030x00", number)
+// newOwner derives the ID from the name, so that a search is repeatable. Like the lock's own IDs
+// and tokens, it has 32 hex digits.
+func newOwner(w *sim.World, name string) *owner {
+	id := fmt.Sprintf("%030x00", name)
 	return &owner{Client: w.AddClient(name, w.Nodes()[0]), world: w, id: id}
 }
 

@@ -31,36 +31,36 @@ func TestInterleavingsOfReentrantProtocols(t *testing.T) {
 	s := captureScripts(t)
 	tests := []struct {
 		name      string
-		search    search
+		workload  workload
 		long      bool
 		schedules int             // the shortest are tried first; 0 means all
 		want      counterexamples // nil if the protocol is safe
 	}{
-		{name: "token list", search: search{protocol: tokenList(s)}},
+		{name: "token list", workload: workload{protocol: tokenList(s)}},
 		{
-			name:   "token list, an old handle",
-			search: search{protocol: tokenList(s), outerFirst: true},
-			long:   true,
+			name:     "token list, an old handle",
+			workload: workload{protocol: tokenList(s), outerFirst: true},
+			long:     true,
 		},
 		{
-			name:   "token list, a crash",
-			search: search{protocol: tokenList(s), crashes: 1},
-			long:   true,
+			name:     "token list, a crash",
+			workload: workload{protocol: tokenList(s), crashes: 1},
+			long:     true,
 		},
 		{
-			name:   "token list, a renewal and a crash",
-			search: search{protocol: tokenList(s), extend: s.extend, crashes: 1},
-			long:   true,
+			name:     "token list, a renewal and a crash",
+			workload: workload{protocol: tokenList(s), extend: s.extend, crashes: 1},
+			long:     true,
 		},
 		{
 			name:      "inner unlock deletes",
-			search:    search{protocol: innerDeletes(s)},
+			workload:  workload{protocol: innerDeletes(s)},
 			schedules: 100,
 			want:      counterexamples{sim.TwoValidLeases: "A.A.A.B"},
 		},
 		{
 			name:      "lock and counter in two keys",
-			search:    search{protocol: twoKeys()},
+			workload:  workload{protocol: twoKeys()},
 			schedules: 1500,
 			want: counterexamples{
 				sim.TwoValidLeases: "A.t.B.B.B.B.B.A",
@@ -70,7 +70,7 @@ func TestInterleavingsOfReentrantProtocols(t *testing.T) {
 		},
 		{
 			name:      "GET then SET",
-			search:    search{protocol: getThenSet()},
+			workload:  workload{protocol: getThenSet()},
 			schedules: 1500,
 			want: counterexamples{
 				sim.DeletedOthers:  "A.t.A.A.t.B.A",
@@ -81,25 +81,25 @@ func TestInterleavingsOfReentrantProtocols(t *testing.T) {
 		},
 		{
 			name:      "a fresh UUID per call",
-			search:    search{protocol: freshUUID(s)},
+			workload:  workload{protocol: freshUUID(s)},
 			schedules: 100,
 			want:      counterexamples{sim.SelfBlocked: "A.A"},
 		},
 		{
 			name:      "a local counter",
-			search:    search{protocol: localCounter(s)},
+			workload:  workload{protocol: localCounter(s)},
 			schedules: 100,
 			want:      counterexamples{sim.TwoValidLeases: "A.t.B.B.A"},
 		},
 		{
 			name:      "a hash with a counter and a lost reply",
-			search:    search{protocol: hashCounter(), lostReplies: 1},
+			workload:  workload{protocol: hashCounter(), lostReplies: 1},
 			schedules: 500,
 			want:      counterexamples{sim.TwoValidLeases: "A.A.A~.w.A.B"},
 		},
 		{
 			name:      "a hash with a counter and an old handle",
-			search:    search{protocol: hashCounter(), outerFirst: true},
+			workload:  workload{protocol: hashCounter(), outerFirst: true},
 			schedules: 500,
 			want:      counterexamples{sim.TwoValidLeases: "A.t.A.A.A.B"},
 		},
@@ -112,7 +112,7 @@ func TestInterleavingsOfReentrantProtocols(t *testing.T) {
 			if tt.want == nil && testing.Short() {
 				t.Skip("an exhaustive search is too slow for -short")
 			}
-			requireFinds(t, tt.search.plan(cmp.Or(tt.schedules, allSchedules)), tt.want)
+			requireFinds(t, tt.workload.plan(cmp.Or(tt.schedules, allSchedules)), tt.want)
 		})
 	}
 }
@@ -120,7 +120,7 @@ func TestInterleavingsOfReentrantProtocols(t *testing.T) {
 // The same search with the complete lock, including its watchdog and its deadline.
 // Covers N2 in docs/faults.md.
 func TestInterleavingsOfTheCompleteLock(t *testing.T) {
-	plan := search{protocol: tokenList(captureScripts(t))}.plan(allSchedules)
+	plan := workload{protocol: tokenList(captureScripts(t))}.plan(allSchedules)
 	plan.Setup = func(w *sim.World) []sim.Process {
 		var processes []sim.Process
 		for _, actor := range story.NewStage(w, locks.Reentrant).Actors("A", "B") {

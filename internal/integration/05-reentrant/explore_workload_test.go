@@ -9,76 +9,85 @@ import (
 	"example.com/redislock/internal/story"
 )
 
-// search describes what two competing owners do, and which faults the explorer may inject.
-type search struct {
-	protocol
-	extend func(o *owner, token string) bool // if set, renews once between the two releases
+// workload is the program that two competing owners run while sim.Explore tries every order of
+// their commands. Each owner records when it believes that it holds the lock, and sim.CheckLeases
+// looks for overlaps in that history.
+type workload struct {
+	protocol protocol                          // the acquire and release commands under test
+	extend   func(o *owner, token string) bool // if set, renews once between the two releases
 
-	outerFirst  bool // work before reentering, then release the outer lock first
+	outerFirst bool // work before reentering, then release the outer lock first
+
+	// The faults that one schedule may contain.
 	crashes     int
 	lostReplies int
 }
 
-func (s search) plan(maxSchedules int) sim.Plan {
+func (wl workload) plan(maxSchedules int) sim.Plan {
 	return sim.Plan{
-		TTL:          ttl,
-		Budget:       sim.Budget{Crashes: s.crashes, LostReplies: s.lostReplies, Renewals: 2},
+		TTL: ttl,
+		Budget: sim.Budget{
+			Crashes:     wl.crashes,
+			LostReplies: wl.lostReplies,
+			Renewals:    2, // one for each owner
+		},
 		MaxSchedules: maxSchedules,
-		Setup:        s.setup,
-		Final:        s.checkAvailable,
+		Setup:        wl.setup,
+		Final:        wl.checkAvailable,
 	}
 }
 
-func (s search) setup(w *sim.World) []sim.Process {
+func (wl workload) setup(w *sim.World) []sim.Process {
 	w.AddNode("Redis")
 	var processes []sim.Process
-	for i, name := range []string{"A", "B"} {
-		o := newOwner(w, name, i+1)
-		processes = append(processes, sim.Process{Client: o.Client, Run: func() { s.run(o) }})
+	for _, name := range []string{"A", "B"} {
+		o := newOwner(w, name)
+		processes = append(processes, sim.Process{Client: o.Client, Run: func() { wl.run(o) }})
 	}
 	return processes
 }
 
-// checkAvailable records a violation if a new client cannot acquire the lock in the end.
-func (s search) checkAvailable(w *sim.World) {
-	z := newOwner(w, "Z", 26)
+// checkAvailable has a new client acquire the lock after every TTL has expired. If it cannot, it
+// records StillBusy, which sim.CheckLeases reports as a stuck lock.
+func (wl workload) checkAvailable(w *sim.World) {
+	z := newOwner(w, "Z")
 	z.Do(func() {
-		if acquired, _ := s.acquire(z, z.token(1)); !acquired {
+		if acquired, _ := wl.protocol.acquire(z, z.token(1)); !acquired {
 			z.record(sim.Event{Kind: sim.Return, Outcome: sim.Failed, Text: sim.StillBusy})
 		}
 	})
 }
 
 // run makes the owner acquire twice and release twice.
-func (s search) run(o *owner) {
+func (wl workload) run(o *owner) {
 	outer, inner := o.token(1), o.token(2)
-	if !s.enter(o, outer) {
+	if !wl.enter(o, outer) {
 		return
 	}
-	if s.outerFirst {
+	if wl.outerFirst {
 		o.Work()
 	}
 	remaining := outer
-	if s.enter(o, inner) {
-		if s.outerFirst {
-			s.leave(o, outer)
+	if wl.enter(o, inner) {
+		if wl.outerFirst {
+			wl.leave(o, outer)
 			remaining = inner
 		} else {
-			s.leave(o, inner)
+			wl.leave(o, inner)
 		}
 	}
-	if s.extend != nil {
-		s.renew(o, remaining)
+	if wl.extend != nil {
+		wl.renew(o, remaining)
 	}
 	o.Work()
-	s.leave(o, remaining)
+	wl.leave(o, remaining)
 }
 
-// enter acquires the lock and records the result for the checker.
-func (s search) enter(o *owner, token string) bool {
+// enter acquires the lock and records the result in the history.
+func (wl workload) enter(o *owner, token string) bool {
 	deadline := o.world.Now() + ttl
 	o.record(sim.Event{Kind: sim.Call, Text: "TryLock " + ttl.String()})
-	acquired, err := s.acquire(o, token)
+	acquired, err := wl.protocol.acquire(o, token)
 	if err != nil {
 		o.record(sim.Event{Kind: sim.Return, Outcome: sim.Unknown, Text: "unknown"})
 		return false
@@ -87,22 +96,22 @@ func (s search) enter(o *owner, token string) bool {
 		o.record(sim.Event{Kind: sim.Return, Outcome: sim.Failed, Text: sim.Busy})
 		return false
 	}
-	o.depth++
+	o.depth++ // Some flawed protocols rely on this local count.
 	o.record(sim.Event{Kind: sim.Return, Outcome: sim.OK, Text: "done"})
 	o.record(sim.Event{Kind: sim.Enter, LeaseEnd: deadline})
 	return true
 }
 
-func (s search) leave(o *owner, token string) {
+func (wl workload) leave(o *owner, token string) {
 	o.depth--
 	o.record(sim.Event{Kind: sim.Leave})
-	s.release(o, token)
+	wl.protocol.release(o, token)
 }
 
-// renew extends the lease. The checker sees that as leaving and entering with a later deadline.
-func (s search) renew(o *owner, token string) {
+// renew extends the lease. The history shows that as leaving and entering with a later deadline.
+func (wl workload) renew(o *owner, token string) {
 	deadline := o.world.Now() + ttl
-	if s.extend(o, token) {
+	if wl.extend(o, token) {
 		o.record(sim.Event{Kind: sim.Leave})
 		o.record(sim.Event{Kind: sim.Enter, LeaseEnd: deadline})
 	}
@@ -114,8 +123,9 @@ func (o *owner) record(e sim.Event) {
 	o.world.Record(e)
 }
 
-// runNestedLock is search.run for the complete lock. The actor leaves the critical section as soon
-// as a handle's context is cancelled.
+// runNestedLock is workload.run for the real reentrant.Locker instead of a bare protocol. Its
+// watchdog renews the lease, so there is no fixed deadline: the actor stays in the critical section
+// until it finishes or its lock's context is cancelled.
 func runNestedLock(w *sim.World, actor *story.Actor) {
 	locker := reentrant.New(actor.Redis())
 	ownerCtx := reentrant.WithOwner(ctx)

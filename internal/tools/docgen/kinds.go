@@ -9,7 +9,11 @@ import (
 	"example.com/redislock/internal/tools/exercise"
 )
 
-// kind describes one kind of generated block.
+// kind describes one kind of generated block. A page asks for one with a marker such as
+//
+//	<!-- gen:code 03-safe-release#Lock.Unlock -->
+//
+// where "code" is the kind, and the remaining words are its arguments.
 type kind struct {
 	usage   string
 	minArgs int
@@ -18,19 +22,37 @@ type kind struct {
 
 const (
 	codeUsage     = "code PATH#name[,Type.Method] [body | lua | sql | from STATEMENT]"
-	scenarioUsage = "TestName LOCK [until 31s]" // LOCK is a number; in docs/around, wrong or right
+	scenarioUsage = "TestName LOCK [until 31s]"
 	pictureUsage  = "picture demo, or picture race|terminal " + scenarioUsage
 )
 
 var kinds = map[string]kind{
-	"code":      {codeUsage, 1, (*generator).code},
-	"timeline":  {"timeline " + scenarioUsage, 2, (*generator).timeline},
-	"picture":   {pictureUsage, 1, (*generator).picture},
-	"matrix":    {"matrix", 0, (*generator).matrix},
-	"mutations": {"mutations [1-3]", 0, (*generator).mutations},
-	"exercise":  {"exercise", 0, (*generator).exercise},
-	"faults":    {"faults LETTER", 1, (*generator).faults},
-	"output":    {"output go test ARGS", 3, (*generator).output},
+	// Go declarations. "body" shows only a function's statements, "from defer" those from the one
+	// that starts with "defer", and "lua" or "sql" the text of a string constant.
+	"code": {usage: codeUsage, minArgs: 1, render: (*generator).code},
+
+	// A scenario's timeline with one lock. LOCK is a chapter's number, such as 02. For a test that
+	// calls story.Compare, it is the word "wrong" or "right".
+	"timeline": {usage: "timeline " + scenarioUsage, minArgs: 2, render: (*generator).timeline},
+
+	// An SVG picture: "race" draws a scenario as a chart, "terminal" draws its timeline in a
+	// terminal window, and "demo" draws the failover demo's results.
+	"picture": {usage: pictureUsage, minArgs: 1, render: (*generator).picture},
+
+	// The table of verdicts, with a row for each scenario and a column for each lock.
+	"matrix": {usage: "matrix", render: (*generator).matrix},
+
+	// The mutations of the page's chapter as diffs: all of them, or a range such as 1-3.
+	"mutations": {usage: "mutations [FIRST-LAST]", render: (*generator).mutations},
+
+	// The exercise of the page's chapter.
+	"exercise": {usage: "exercise", render: (*generator).exercise},
+
+	// The tests for one section of docs/faults.md: "faults R" lists those for R1, R2 and so on.
+	"faults": {usage: "faults LETTER", minArgs: 1, render: (*generator).faults},
+
+	// A go test command and its output.
+	"output": {usage: "output go test ARGS", minArgs: 3, render: (*generator).output},
 }
 
 // render returns the content of one block.
