@@ -51,7 +51,7 @@ func TestQuorumRollsBackUnconfirmedNode(t *testing.T) {
 		require.Error(w, err)
 		require.NotEmpty(w, node.Value(key), "the node has executed the acquire")
 
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		assert.Empty(w, node.Value(key), "the failed attempt's key is still there")
 	})
 }

@@ -41,11 +41,11 @@ func TestNewcomerOvertakes(t *testing.T) {
 			h := timeline.Run(t, func(w *sim.World) {
 				w.AddNode("Redis")
 				lockAndWorkUntil(w, tt.lock, "A", time.Minute)
-				w.At(500 * time.Millisecond)
+				w.AdvanceTo(500 * time.Millisecond)
 				lockAndWorkUntil(w, tt.lock, "B", 90*time.Second)
-				w.At(time.Minute + time.Nanosecond) // before the next poll, whatever its jitter
+				w.AdvanceTo(time.Minute + time.Nanosecond) // before the next poll, whatever its jitter
 				lockAndWorkUntil(w, tt.lock, "C", 2*time.Minute)
-				w.At(4 * time.Minute)
+				w.AdvanceTo(4 * time.Minute)
 			})
 			dropPollsAndRenewals(h)
 			// What follows the second acquisition depends on the jitter of the polls.

@@ -19,6 +19,14 @@ import (
 	"example.com/redislock/internal/sim/timeline"
 )
 
+// In this file, samples.commands returns the metric commands_total for a script and an outcome:
+//
+//	done           the script succeeded
+//	gone           it found no key
+//	foreign        it found another client's key; attempts_total calls that "taken"
+//	cancelled      the caller gave up; here, always before the script was sent
+//	no_connection  the connection failed, possibly after Redis had run the script
+
 // The metrics match two independent counts: the commands that Redis ran inside the scripts, and
 // the scripts that passed through a proxy.
 func TestMetricsMatchTheServer(t *testing.T) {
@@ -30,7 +38,7 @@ func TestMetricsMatchTheServer(t *testing.T) {
 	m := monitor.New()
 	rdb.AddHook(m.Hook("redis"))
 	renewOften := watchdog.WithRenewEvery(20 * time.Millisecond)
-	locker := monitor.Wrap(m, "orders", watchdog.New(rdb, renewOften), errs04)
+	locker := monitor.Wrap(m, "orders", watchdog.New(rdb, renewOften), watchdogErrors)
 
 	awaitRenewal := func() {
 		before := scrape(t, m).commands("extend", "done")
@@ -116,29 +124,29 @@ func TestMetricsWithLostReplies(t *testing.T) {
 	var got samples
 	history := timeline.Run(t, func(w *sim.World) {
 		f := newFixture(w)
-		a, b := f.client04("A"), f.client04("B")
+		a, b := f.watchdogClient("A"), f.watchdogClient("B")
 		a.LoseReply(resp.Acquires, 1)
 		a.lock() // executed twice, acquired once
-		f.At(5 * time.Second)
-		b.lock()
-		f.At(22 * time.Second)
+		f.AdvanceTo(5 * time.Second)
+		b.lock() // times out, because A holds the lock
+		f.AdvanceTo(22 * time.Second)
 		a.LoseReply(resp.Releases, 1)
 		a.unlock() // executed twice; the retry finds no key
-		f.At(25 * time.Second)
+		f.AdvanceTo(25 * time.Second)
 		b.lock()
-		f.At(40 * time.Second)
+		f.AdvanceTo(40 * time.Second)
 		b.unlock()
-		f.At(60 * time.Second)
+		f.AdvanceTo(60 * time.Second)
 		got = scrape(t, f.monitor)
 	})
 
 	// Count the scripts that Redis executed, whether or not their replies arrived.
 	executed := map[string]int{} // by script, such as "acquire"
-	replied := map[string]int{}  // by script and reply, such as "acquire OK"
+	replied := map[string]int{}  // by script and reply, such as "release 0" (no key)
 	for _, e := range history.Events {
 		if e.Kind == sim.Command {
 			executed[e.Text]++
-			replied[e.Text+" "+strings.TrimSuffix(e.Reply, ", lost")]++
+			replied[e.Text+" "+strings.TrimSuffix(e.Reply, sim.LostSuffix)]++
 		}
 	}
 

@@ -202,7 +202,7 @@ func TestPasswordIsNotExposed(t *testing.T) {
 		rdb := connect(t, &redis.Options{Addr: server.Addr(), Password: password})
 		m := monitor.New()
 		rdb.AddHook(m.Hook("redis-1"))
-		locker := monitor.Wrap(m, "orders", watchdog.New(rdb), errs04)
+		locker := monitor.Wrap(m, "orders", watchdog.New(rdb), watchdogErrors)
 
 		_, lockErr := locker.TryLock(ctx, "order:1", ttl)
 		_, auditErr := monitor.Audit(ctx, rdb, monitor.Limits{})

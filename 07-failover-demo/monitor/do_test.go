@@ -25,8 +25,8 @@ func TestDo(t *testing.T) {
 		node := w.AddNode("Redis")
 		c := w.AddClient("A", node)
 		m := monitor.New()
-		locker03 := monitor.Wrap(m, "orders", saferelease.New(c.Redis()), errs03)
-		locker04 := monitor.Wrap(m, "orders", watchdog.New(c.Redis()), errs04)
+		locker03 := monitor.Wrap(m, "orders", saferelease.New(c.Redis()), safeReleaseErrors)
+		locker04 := monitor.Wrap(m, "orders", watchdog.New(c.Redis()), watchdogErrors)
 		declined := errors.New("the card was declined")
 
 		// The work succeeds.
@@ -69,7 +69,7 @@ func TestDo(t *testing.T) {
 		short, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		err = locker03.Do(short, "order:1", ttl, panicking)
-		require.ErrorIs(t, err, errs03.NotAcquired)
+		require.ErrorIs(t, err, safeReleaseErrors.NotAcquired)
 		require.NoError(t, held.Unlock(ctx))
 
 		now := scrape(t, m)
@@ -94,7 +94,7 @@ func TestDoCancelsWorkBeforeRelease(t *testing.T) {
 			return next(ctx, cmd)
 		}
 		c.Redis().AddHook(sim.HookFunc(checkRelease))
-		locker := monitor.Wrap(monitor.New(), "orders", saferelease.New(c.Redis()), errs03)
+		locker := monitor.Wrap(monitor.New(), "orders", saferelease.New(c.Redis()), safeReleaseErrors)
 		require.NoError(t, locker.Do(ctx, "order:1", ttl, func(ctx context.Context) error {
 			work = ctx
 			return nil

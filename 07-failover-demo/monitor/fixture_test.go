@@ -35,17 +35,17 @@ func (f *fixture) hookedClient(name string) *sim.Client {
 	return c
 }
 
-// client03 returns a client with chapter 03's lock, which has no renewal.
-func (f *fixture) client03(name string) *client[*saferelease.Lock] {
+// safeReleaseClient returns a client with chapter 03's lock, which has no renewal.
+func (f *fixture) safeReleaseClient(name string) *client[*saferelease.Lock] {
 	c := f.hookedClient(name)
-	locker := monitor.Wrap(f.monitor, "orders", saferelease.New(c.Redis()), errs03)
+	locker := monitor.Wrap(f.monitor, "orders", saferelease.New(c.Redis()), safeReleaseErrors)
 	return &client[*saferelease.Lock]{Client: c, world: f.World, locker: locker}
 }
 
-// client04 returns a client with chapter 04's lock, which renews its lease.
-func (f *fixture) client04(name string, opts ...watchdog.Option) *client[*watchdog.Lock] {
+// watchdogClient returns a client with chapter 04's lock, which renews its lease.
+func (f *fixture) watchdogClient(name string, opts ...watchdog.Option) *client[*watchdog.Lock] {
 	c := f.hookedClient(name)
-	locker := monitor.Wrap(f.monitor, "orders", watchdog.New(c.Redis(), opts...), errs04)
+	locker := monitor.Wrap(f.monitor, "orders", watchdog.New(c.Redis(), opts...), watchdogErrors)
 	return &client[*watchdog.Lock]{Client: c, world: f.World, locker: locker}
 }
 

@@ -40,19 +40,19 @@ const (
 
 // The sentinel errors of chapters 03 to 06, for Wrap.
 var (
-	errs03 = monitor.Errors{
+	safeReleaseErrors = monitor.Errors{
 		NotAcquired: saferelease.ErrNotAcquired, NotHeld: saferelease.ErrNotHeld,
 		Expired: saferelease.ErrExpired, Stolen: saferelease.ErrStolen,
 	}
-	errs04 = monitor.Errors{
+	watchdogErrors = monitor.Errors{
 		NotAcquired: watchdog.ErrNotAcquired, NotHeld: watchdog.ErrNotHeld,
 		Expired: watchdog.ErrExpired, Stolen: watchdog.ErrStolen,
 	}
-	errs05 = monitor.Errors{
+	reentrantErrors = monitor.Errors{
 		NotAcquired: reentrant.ErrNotAcquired, NotHeld: reentrant.ErrNotHeld,
 		Expired: reentrant.ErrExpired, Stolen: reentrant.ErrStolen,
 	}
-	errs06 = monitor.Errors{
+	redlockErrors = monitor.Errors{
 		NotAcquired: redlock.ErrNotAcquired, NotHeld: redlock.ErrNotHeld,
 		Expired: redlock.ErrExpired, Stolen: redlock.ErrStolen,
 	}

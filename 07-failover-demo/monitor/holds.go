@@ -52,11 +52,11 @@ type tracker struct {
 
 func newTracker(m *metrics, name string) *tracker {
 	return &tracker{
-		attempts: initCounters(m.attempts, attemptOutcomes, withAlias(name)...),
-		unlocks:  initCounters(m.unlocks, unlockOutcomes, withAlias(name)...),
-		lost:     initCounters(m.lost, lossCauses, withAlias(name)...),
-		waitTime: m.waitTime.WithLabelValues(withAlias(name)...),
-		holdTime: m.holdTime.WithLabelValues(withAlias(name)...),
+		attempts: initCounters(m.attempts, attemptOutcomes, labelValues(name)...),
+		unlocks:  initCounters(m.unlocks, unlockOutcomes, labelValues(name)...),
+		lost:     initCounters(m.lost, lossCauses, labelValues(name)...),
+		waitTime: m.waitTime.WithLabelValues(labelValues(name)...),
+		holdTime: m.holdTime.WithLabelValues(labelValues(name)...),
 		active:   map[*hold]bool{},
 	}
 }

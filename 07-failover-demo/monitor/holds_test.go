@@ -22,7 +22,7 @@ func TestEachReentrantLevelIsCounted(t *testing.T) {
 		m := monitor.New()
 		c := w.AddClient("A", node)
 		c.Redis().AddHook(m.Hook("redis"))
-		locker := monitor.Wrap(m, "orders", reentrant.New(c.Redis()), errs05)
+		locker := monitor.Wrap(m, "orders", reentrant.New(c.Redis()), reentrantErrors)
 		ctx := reentrant.WithOwner(ctx)
 		outer, err := locker.Lock(ctx, "order:1", ttl)
 		require.NoError(t, err)
@@ -36,7 +36,7 @@ func TestEachReentrantLevelIsCounted(t *testing.T) {
 		_, err = locker.Lock(ctx, "order:1", ttl)
 		require.NoError(t, err)
 		node.Delete("lock:order:1")
-		w.At(20 * time.Second)
+		w.AdvanceTo(20 * time.Second)
 		require.Error(t, outer.Handle().Context().Err())
 		require.Equal(t, 2.0, scrape(t, m).sum("leases_lost_total", "cause=expired"))
 		require.Zero(t, scrape(t, m).sum("held"))
@@ -48,11 +48,11 @@ func TestOldestHold(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		m := monitor.New(monitor.WithTooLong(time.Minute))
 		rdb := w.AddClient("A", w.AddNode("Redis")).Redis()
-		locker := monitor.Wrap(m, "orders", watchdog.New(rdb), errs04)
+		locker := monitor.Wrap(m, "orders", watchdog.New(rdb), watchdogErrors)
 		begin := time.Now()
 		var held []*monitor.Lock[*watchdog.Lock]
 		for i := range 4 {
-			w.At(time.Duration(i) * 20 * time.Second)
+			w.AdvanceTo(time.Duration(i) * 20 * time.Second)
 			lock, err := locker.TryLock(ctx, fmt.Sprint("order:", i), ttl)
 			require.NoError(t, err)
 			held = append(held, lock)
@@ -69,13 +69,13 @@ func TestOldestHold(t *testing.T) {
 			oldest := begin.Add(want.oldestAt).Unix()
 			require.InDelta(t, oldest, got.sum("oldest_hold_timestamp_seconds"), 0.001)
 		}
-		w.At(70 * time.Second)
+		w.AdvanceTo(70 * time.Second)
 		requireGauges(gauges{held: 4, tooLong: 1, oldestAt: 0})
 
 		require.NoError(t, held[1].Unlock(ctx))
 		requireGauges(gauges{held: 3, tooLong: 1, oldestAt: 0})
 
-		w.At(110 * time.Second)
+		w.AdvanceTo(110 * time.Second)
 		requireGauges(gauges{held: 3, tooLong: 2, oldestAt: 0})
 
 		require.NoError(t, held[0].Handle().Unlock(ctx)) // bypasses the wrapper
@@ -99,15 +99,15 @@ func TestWithTooLongFor(t *testing.T) {
 		)
 		c := w.AddClient("A", w.AddNode("Redis"))
 		for _, name := range []string{"orders", "reports"} {
-			locker := monitor.Wrap(m, name, watchdog.New(c.Redis()), errs04)
+			locker := monitor.Wrap(m, name, watchdog.New(c.Redis()), watchdogErrors)
 			lock, err := locker.TryLock(ctx, name, ttl)
 			require.NoError(t, err)
 			w.AtEnd(func() { _ = lock.Unlock(ctx) })
 		}
-		w.At(2 * time.Minute)
+		w.AdvanceTo(2 * time.Minute)
 		require.Equal(t, 1.0, scrape(t, m).sum("held_too_long", "lock_name=orders"))
 		require.Zero(t, scrape(t, m).sum("held_too_long", "lock_name=reports"))
-		w.At(2 * time.Hour)
+		w.AdvanceTo(2 * time.Hour)
 		require.Equal(t, 1.0, scrape(t, m).sum("held_too_long", "lock_name=reports"))
 	})
 }

@@ -50,7 +50,7 @@ var (
 //	cluster.OnNewNode(func(rdb *redis.Client) { rdb.AddHook(m.Hook("redis")) })
 func (m *Monitor) Hook(node string) redis.Hook {
 	countersFor := func(command string) counters[commandOutcome] {
-		return initCounters(m.metrics.commands, commandOutcomes, withAlias(node, command)...)
+		return initCounters(m.metrics.commands, commandOutcomes, labelValues(node, command)...)
 	}
 	h := &hook{
 		scripts: map[string]counters[commandOutcome]{},

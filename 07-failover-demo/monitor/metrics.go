@@ -14,8 +14,8 @@ var (
 	nodeLabels = []string{"redis_node", "node"}
 )
 
-// withAlias returns the values for lockLabels or nodeLabels, followed by any other values.
-func withAlias(value string, more ...string) []string {
+// labelValues returns value for both labels of such a pair, followed by any other values.
+func labelValues(value string, more ...string) []string {
 	return append([]string{value, value}, more...)
 }
 

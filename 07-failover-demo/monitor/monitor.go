@@ -84,7 +84,7 @@ func (m *Monitor) collectHolds(ch chan<- prometheus.Metric) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for name, t := range m.trackers {
-		labels := withAlias(name)
+		labels := labelValues(name)
 		gauge := func(desc *prometheus.Desc, value float64) {
 			ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, labels...)
 		}

@@ -24,7 +24,7 @@ func TestTimeoutsAreAttributedToTheHungNode(t *testing.T) {
 		const hung = 1 // the index of redis-2
 		nodes[hung].Hang()
 		for i, rdb := range clients {
-			w.At(time.Duration(i+1) * 10 * time.Second)
+			w.AdvanceTo(time.Duration(i+1) * 10 * time.Second)
 			rdb.AddHook(m.Hook(fmt.Sprint("redis-", i+1)))
 			lock, err := watchdog.New(rdb).TryLock(ctx, "order:1", ttl)
 			if i == hung {
@@ -34,7 +34,7 @@ func TestTimeoutsAreAttributedToTheHungNode(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, lock.Unlock(ctx))
 		}
-		w.At(time.Minute)
+		w.AdvanceTo(time.Minute)
 
 		got := scrape(t, m)
 		timeouts := got.sum("commands_total", "outcome=no_answer", "redis_node=redis-2")
@@ -60,15 +60,15 @@ func TestOneNodeOfFiveHangs(t *testing.T) {
 		}
 		locker, err := redlock.New(clients)
 		require.NoError(t, err)
-		monitored := monitor.Wrap(m, "orders", locker, errs06)
+		monitored := monitor.Wrap(m, "orders", locker, redlockErrors)
 		w.Nodes()[2].Hang() // redis-3
 
 		lock, err := monitored.TryLock(ctx, "order:1", ttl)
 		require.NoError(t, err)
-		w.At(45 * time.Second) // past the first TTL
+		w.AdvanceTo(45 * time.Second) // past the first TTL
 		require.NoError(t, lock.Handle().Context().Err())
 		require.NoError(t, lock.Unlock(ctx))
-		w.At(2 * time.Minute)
+		w.AdvanceTo(2 * time.Minute)
 
 		got := scrape(t, m)
 		require.Equal(t, 1.0, got.sum("attempts_total", "outcome=acquired"))

@@ -20,12 +20,12 @@ import (
 // It reports the bare median, and the other medians as multiples of it.
 func BenchmarkOverhead(b *testing.B) {
 	b.Run("03", func(b *testing.B) {
-		measureOverhead(b, errs03, func(rdb *redis.Client) monitor.Source[*saferelease.Lock] {
+		measureOverhead(b, safeReleaseErrors, func(rdb *redis.Client) monitor.Source[*saferelease.Lock] {
 			return saferelease.New(rdb)
 		})
 	})
 	b.Run("04", func(b *testing.B) {
-		measureOverhead(b, errs04, func(rdb *redis.Client) monitor.Source[*watchdog.Lock] {
+		measureOverhead(b, watchdogErrors, func(rdb *redis.Client) monitor.Source[*watchdog.Lock] {
 			return watchdog.New(rdb)
 		})
 	})

@@ -29,7 +29,7 @@ func TestFaultsOnARealServer(t *testing.T) {
 			rdb := connect(t, &redis.Options{Addr: server.Addr(), ReadTimeout: time.Second})
 			m := monitor.New()
 			rdb.AddHook(m.Hook("redis"))
-			locker := monitor.Wrap(m, "orders", watchdog.New(rdb), errs04)
+			locker := monitor.Wrap(m, "orders", watchdog.New(rdb), watchdogErrors)
 			lock, err := locker.TryLock(ctx, "order:1", ttl)
 			require.NoError(t, err)
 			require.NoError(t, lock.Unlock(ctx))
@@ -60,7 +60,7 @@ func TestSeriesDoNotGrowWithKeys(t *testing.T) {
 	rdb := redistest.Start(t).Client(t)
 	m := monitor.New()
 	rdb.AddHook(m.Hook("redis"))
-	locker := monitor.Wrap(m, "orders", watchdog.New(rdb), errs04)
+	locker := monitor.Wrap(m, "orders", watchdog.New(rdb), watchdogErrors)
 	var seriesCounts []int
 	for i := range 200 {
 		lock, err := locker.TryLock(ctx, fmt.Sprint("order:", i), ttl)

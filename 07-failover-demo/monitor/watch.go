@@ -20,9 +20,9 @@ func (m *Monitor) Watch(
 	if interval <= 0 {
 		return fmt.Errorf("watch: interval must be positive, got %v", interval)
 	}
-	failures := m.metrics.auditFailures.WithLabelValues(withAlias(node)...)
+	failures := m.metrics.auditFailures.WithLabelValues(labelValues(node)...)
 	// Export the timestamp from the start, so that an alert fires if no audit ever succeeds.
-	m.metrics.auditTimestamp.WithLabelValues(withAlias(node)...).Add(0)
+	m.metrics.auditTimestamp.WithLabelValues(labelValues(node)...).Add(0)
 
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
@@ -46,7 +46,7 @@ func (m *Monitor) Watch(
 
 func (m *metrics) recordAudit(node string, r Report) {
 	set := func(gauge *prometheus.GaugeVec, value int) {
-		gauge.WithLabelValues(withAlias(node)...).Set(float64(value))
+		gauge.WithLabelValues(labelValues(node)...).Set(float64(value))
 	}
 	set(m.auditLocks, r.Locks)
 	set(m.auditNoTTL, r.NoTTL.Count)
@@ -58,5 +58,5 @@ func (m *metrics) recordAudit(node string, r Report) {
 	} else {
 		set(m.auditComplete, 0)
 	}
-	m.auditTimestamp.WithLabelValues(withAlias(node)...).SetToCurrentTime()
+	m.auditTimestamp.WithLabelValues(labelValues(node)...).SetToCurrentTime()
 }

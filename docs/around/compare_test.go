@@ -45,12 +45,12 @@ func checkExactlyOnce(h *sim.History) sim.Finding {
 			continue
 		}
 		why := fmt.Sprintf("by %s at %v, and by %s at %v.", first.Client, first.At, e.Client, e.At)
-		return sim.Finding{Verdict: sim.Verdict(e.Key + " twice"), Event: i, Why: why}
+		return sim.Finding{Verdict: sim.Verdict(e.Key + " twice"), EventIndex: i, Why: why}
 	}
 	if first == nil {
-		return sim.Finding{Verdict: "not done", Event: -1, Why: "no server completed the work."}
+		return sim.Finding{Verdict: "not done", EventIndex: -1, Why: "no server completed the work."}
 	}
-	return sim.Finding{Verdict: sim.Safe, Event: -1}
+	return sim.Finding{Verdict: sim.Safe, EventIndex: -1}
 }
 
 // checkNoContention reports a command that found the lock held by another client.
@@ -58,8 +58,8 @@ func checkNoContention(h *sim.History) sim.Finding {
 	for i, e := range h.Events {
 		if e.Kind == sim.Command && e.Before != "" && e.Before != e.Client {
 			why := fmt.Sprintf("%s is blocked by %s's sale of another item.", e.Client, e.Before)
-			return sim.Finding{Verdict: "waits", Event: i, Why: why}
+			return sim.Finding{Verdict: "waits", EventIndex: i, Why: why}
 		}
 	}
-	return sim.Finding{Verdict: sim.Safe, Event: -1}
+	return sim.Finding{Verdict: sim.Safe, EventIndex: -1}
 }

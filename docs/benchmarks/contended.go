@@ -25,7 +25,7 @@ func contended(t redistest.T, w workload) *table {
 	nodes := startServers(t, 5)
 	pools := nodes.connect(t, loopback)
 	rdb, addr := pools[0], nodes[0].Addr()
-	locks := []lock{
+	locks := []implementation{
 		lock03(rdb),
 		lock03ShortBackoff(rdb),
 		lock04(rdb, defaultTTL),
@@ -41,7 +41,7 @@ func contended(t redistest.T, w workload) *table {
 		redsyncLock(pools, failFast).variant("five nodes"),
 	}
 	load := w.contended
-	clients := make([][]client, len(locks))
+	clients := make([][]lockClient, len(locks))
 	for i, l := range locks {
 		for range load.workers {
 			clients[i] = append(clients[i], l.newClient())
@@ -50,7 +50,7 @@ func contended(t redistest.T, w workload) *table {
 		warmUp.runRound(t, numberedKey("warm-up", i), clients[i], load.duration/20)
 	}
 
-	singleWorker := []client{rawLock(rdb, callDirectly).newClient()}
+	singleWorker := []lockClient{rawLock(rdb, callDirectly).newClient()}
 	var baseline contentionStats
 	stats := make([]contentionStats, len(locks))
 	turn := 0 // every turn uses new keys, in case a cancelled acquire left one behind
@@ -81,8 +81,8 @@ func contended(t redistest.T, w workload) *table {
 }
 
 // withSharedClient makes all workers use one client, as goroutines of one process would.
-func withSharedClient(l lock) lock {
-	return sharedLock(l.name, l.newClient(), l.commands...).variant("shared client")
+func withSharedClient(l implementation) implementation {
+	return lockWithOneClient(l.name, l.newClient(), l.countedCommands).variant("shared client")
 }
 
 // contentionStats accumulates one lock's rounds.
@@ -95,7 +95,9 @@ type contentionStats struct {
 }
 
 // runRound lets the clients compete for key for d, and adds the outcome to s.
-func (s *contentionStats) runRound(t redistest.T, key string, clients []client, d time.Duration) {
+func (s *contentionStats) runRound(
+	t redistest.T, key string, clients []lockClient, d time.Duration,
+) {
 	// A deadline, unlike cancellation, would break the connections of requests in flight.
 	ctx, cancel := context.WithCancel(context.Background())
 	section := &criticalSection{t: t}
@@ -132,7 +134,7 @@ type workerStats struct {
 
 // compete acquires, works and releases until ctx is cancelled. The last, unfinished wait is
 // recorded too; otherwise a starved worker would not appear in the percentiles.
-func compete(ctx context.Context, c client, key string, section *criticalSection) workerStats {
+func compete(ctx context.Context, c lockClient, key string, section *criticalSection) workerStats {
 	var stats workerStats
 	for ctx.Err() == nil {
 		start := time.Now()

@@ -152,8 +152,8 @@ func hangWhileHeld(ctx context.Context, env *faultEnv) (string, error) {
 // replyLoading imitates a restarting server, once during an acquire and once during a release.
 func replyLoading(ctx context.Context, env *faultEnv) (string, error) {
 	startLoading := func() {
-		env.proxy.Refuse("LOADING Redis is loading the dataset in memory")
-		time.AfterFunc(loadingTime, env.proxy.Accept)
+		env.proxy.FailCommands("LOADING Redis is loading the dataset in memory")
+		time.AfterFunc(loadingTime, env.proxy.Recover)
 	}
 	startLoading()
 	acquireCtx, cancel := context.WithTimeout(ctx, callTimeout)

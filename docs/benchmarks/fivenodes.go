@@ -96,7 +96,7 @@ func (c condition) measure(t redistest.T, nodes servers, load batchLoad, out *ta
 
 // quorumStats accumulates one lock's batches under one condition.
 type quorumStats struct {
-	lock                     lock
+	lock                     implementation
 	times                    []float64 // mean milliseconds per cycle, per batch
 	cycles, failed, keysLeft int
 	requests                 float64

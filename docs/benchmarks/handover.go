@@ -21,7 +21,7 @@ func handover(t redistest.T, w workload) *table {
 	nodes := startServers(t, 5)
 	pools := nodes.connect(t, loopback)
 	rdb, addr := pools[0], nodes[0].Addr()
-	locks := []lock{
+	locks := []implementation{
 		lock03(rdb),
 		lock03ShortBackoff(rdb),
 		lock04(rdb, defaultTTL),
@@ -63,7 +63,7 @@ func handover(t redistest.T, w workload) *table {
 }
 
 type clientPair struct {
-	holder, waiter client
+	holder, waiter lockClient
 }
 
 // runRound runs concurrent handovers on distinct keys, and returns the gaps of the successful

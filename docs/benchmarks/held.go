@@ -20,7 +20,7 @@ var (
 func heldLeases(t redistest.T, w workload) *table {
 	nodes := startServers(t, 3)
 	pools := nodes.connect(t, loopback)
-	locks := []lock{
+	locks := []implementation{
 		lock04(pools[0], w.leaseTTL),
 		lock05(pools[0], w.leaseTTL),
 		rueidisLock(t, loopback, nodes[0].Addr(), w.leaseTTL),
@@ -64,7 +64,7 @@ func liveBytes() float64 {
 
 // acquireMany acquires n leases evenly over a period, so that their renewals do not come in
 // bursts. The entry of a lease that could not be acquired is nil.
-func acquireMany(c client, n int, period time.Duration) []releaseFunc {
+func acquireMany(c lockClient, n int, period time.Duration) []releaseFunc {
 	leases := make([]releaseFunc, n)
 	start := time.Now()
 	parallelFor(n, func(i int) {

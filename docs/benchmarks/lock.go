@@ -25,18 +25,18 @@ func requestTimeout(nodes int) time.Duration {
 	return time.Second
 }
 
-// lock is one implementation under comparison.
-type lock struct {
+// implementation is one lock under comparison.
+type implementation struct {
 	name string
-	// commands are what the lock sends. Redis also counts the commands that scripts call, so a
-	// server-wide total would overstate the number of requests.
-	commands []string
+	// countedCommands are what the lock sends. Redis also counts the commands that scripts call, so
+	// a server-wide total would overstate the number of requests.
+	countedCommands []string
 	// newClient returns the lock as a separate process would use it.
-	newClient func() client
+	newClient func() lockClient
 }
 
-// client is one process's access to a lock.
-type client struct {
+// lockClient is one process's access to a lock.
+type lockClient struct {
 	tryLock acquireFunc // makes one attempt
 	lock    acquireFunc // waits for the lock
 }
@@ -56,22 +56,26 @@ func cycle(acquire acquireFunc, key string) error {
 	return release(ctx)
 }
 
-// sharedLock returns a lock whose workers all use the same client.
-func sharedLock(name string, c client, commands ...string) lock {
-	return lock{name: name, commands: commands, newClient: func() client { return c }}
+// lockWithOneClient returns a lock whose workers all share c.
+func lockWithOneClient(name string, c lockClient, countedCommands []string) implementation {
+	return implementation{
+		name:            name,
+		countedCommands: countedCommands,
+		newClient:       func() lockClient { return c },
+	}
 }
 
 // variant appends a qualifier to the lock's name.
-func (l lock) variant(qualifier string) lock {
+func (l implementation) variant(qualifier string) implementation {
 	l.name += ", " + qualifier
 	return l
 }
 
 // singleNodeLocks returns every lock, connected to one server. The raw baseline comes first.
-func singleNodeLocks(t redistest.T, net network, addr string) []lock {
+func singleNodeLocks(t redistest.T, net network, addr string) []implementation {
 	rdb := net.connect(t, addr)
 	nodes := []redis.UniversalClient{rdb}
-	return []lock{
+	return []implementation{
 		rawLock(rdb, callDirectly),
 		rawLock(rdb, callInGoroutine).variant("in goroutines"),
 		lock03(rdb),
@@ -87,8 +91,8 @@ func singleNodeLocks(t redistest.T, net network, addr string) []lock {
 }
 
 // warmClients returns one client per lock, with its connection open and its scripts loaded.
-func warmClients(t redistest.T, locks []lock) []client {
-	clients := make([]client, len(locks))
+func warmClients(t redistest.T, locks []implementation) []lockClient {
+	clients := make([]lockClient, len(locks))
 	for i, l := range locks {
 		clients[i] = l.newClient()
 		must(t, cycle(clients[i].tryLock, "warm-up"))
@@ -97,7 +101,7 @@ func warmClients(t redistest.T, locks []lock) []client {
 }
 
 // cycleMillis returns the mean duration of n sequential cycles on one key.
-func cycleMillis(t redistest.T, c client, n int) float64 {
+func cycleMillis(t redistest.T, c lockClient, n int) float64 {
 	start := time.Now()
 	for range n {
 		must(t, cycle(c.tryLock, "order:1"))

@@ -26,55 +26,65 @@ type locker[H handle] interface {
 	Lock(ctx context.Context, key string, ttl time.Duration) (H, error)
 }
 
-func chapterLock[H handle](name string, l locker[H], ttl time.Duration) lock {
-	return sharedLock(name, chapterClient(l, ttl), "eval")
+// evalOnly lists the commands that the chapters' locks send.
+var evalOnly = []string{"eval"}
+
+// chapterLock adapts a chapter's Locker to the benchmarks. All workers share it.
+func chapterLock[H handle](name string, l locker[H], ttl time.Duration) implementation {
+	return lockWithOneClient(name, chapterClient(l, ttl), evalOnly)
 }
 
-func chapterClient[H handle](l locker[H], ttl time.Duration) client {
-	return client{
+func chapterClient[H handle](l locker[H], ttl time.Duration) lockClient {
+	return lockClient{
 		tryLock: func(ctx context.Context, key string) (releaseFunc, error) {
 			held, err := l.TryLock(ctx, key, ttl)
-			return held.Unlock, err
+			if err != nil {
+				return nil, err
+			}
+			return held.Unlock, nil
 		},
 		lock: func(ctx context.Context, key string) (releaseFunc, error) {
 			held, err := l.Lock(ctx, key, ttl)
-			return held.Unlock, err
+			if err != nil {
+				return nil, err
+			}
+			return held.Unlock, nil
 		},
 	}
 }
 
-func lock03(rdb redis.UniversalClient, opts ...saferelease.Option) lock {
+func lock03(rdb redis.UniversalClient, opts ...saferelease.Option) implementation {
 	return chapterLock("03", saferelease.New(rdb, opts...), defaultTTL)
 }
 
-func lock03ShortBackoff(rdb redis.UniversalClient) lock {
+func lock03ShortBackoff(rdb redis.UniversalClient) implementation {
 	backoff := saferelease.WithBackoff(time.Millisecond, 20*time.Millisecond)
 	return lock03(rdb, backoff).variant("short backoff")
 }
 
-func lock04(rdb redis.UniversalClient, ttl time.Duration) lock {
+func lock04(rdb redis.UniversalClient, ttl time.Duration) implementation {
 	return chapterLock("04", watchdog.New(rdb), ttl)
 }
 
 // fairLock gives each client its own Locker and pool, and therefore its own subscription.
-func fairLock(t redistest.T, addr string) lock {
-	newClient := func() client {
+func fairLock(t redistest.T, addr string) implementation {
+	newClient := func() lockClient {
 		return chapterClient(fair.New(loopback.connect(t, addr)), defaultTTL)
 	}
-	return lock{name: "fair", commands: []string{"eval"}, newClient: newClient}
+	return implementation{name: "fair", countedCommands: evalOnly, newClient: newClient}
 }
 
-func lock05(rdb redis.UniversalClient, ttl time.Duration) lock {
+func lock05(rdb redis.UniversalClient, ttl time.Duration) implementation {
 	return chapterLock("05", reentrant.New(rdb), ttl)
 }
 
-func lock06(t redistest.T, nodes []redis.UniversalClient, ttl time.Duration) lock {
+func lock06(t redistest.T, nodes []redis.UniversalClient, ttl time.Duration) implementation {
 	l, err := redlock.New(nodes, redlock.WithRequestTimeout(requestTimeout(len(nodes))))
 	must(t, err)
 	return chapterLock("06", l, ttl)
 }
 
-func lock07(t redistest.T, nodes []redis.UniversalClient) lock {
+func lock07(t redistest.T, nodes []redis.UniversalClient) implementation {
 	l, err := failover.New(nodes, failover.WithRequestTimeout(requestTimeout(len(nodes))))
 	must(t, err)
 	return chapterLock("07", l, defaultTTL)

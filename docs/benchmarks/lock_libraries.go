@@ -44,7 +44,7 @@ func newRedsync(nodes []redis.UniversalClient) *redsync.Redsync {
 	return redsync.New(pools...)
 }
 
-func redsyncLock(nodes []redis.UniversalClient, mode redsyncMode) lock {
+func redsyncLock(nodes []redis.UniversalClient, mode redsyncMode) implementation {
 	rs := newRedsync(nodes)
 	timeout := requestTimeout(len(nodes))
 	opts := []redsync.Option{
@@ -68,7 +68,7 @@ func redsyncLock(nodes []redis.UniversalClient, mode redsyncMode) lock {
 			return err
 		}
 	}
-	l := sharedLock("redsync", client{
+	l := lockWithOneClient("redsync", lockClient{
 		tryLock: func(ctx context.Context, key string) (releaseFunc, error) {
 			m := rs.NewMutex(key, opts...)
 			return releaser(m), m.TryLockContext(ctx)
@@ -77,16 +77,16 @@ func redsyncLock(nodes []redis.UniversalClient, mode redsyncMode) lock {
 			m := rs.NewMutex(key, opts...)
 			return releaser(m), m.LockContext(ctx)
 		},
-	}, "set", "evalsha", "eval")
+	}, []string{"set", "evalsha", "eval"})
 	if mode == failFast {
 		return l.variant("fail-fast")
 	}
 	return l
 }
 
-func bsmLock(rdb redis.UniversalClient) lock {
+func bsmLock(rdb redis.UniversalClient) implementation {
 	locker := bsm.New(rdb)
-	return sharedLock("bsm/redislock", client{
+	return lockWithOneClient("bsm/redislock", lockClient{
 		tryLock: func(ctx context.Context, key string) (releaseFunc, error) {
 			held, err := locker.Obtain(ctx, key, defaultTTL, nil)
 			return held.Release, err
@@ -96,7 +96,7 @@ func bsmLock(rdb redis.UniversalClient) lock {
 			held, err := locker.Obtain(ctx, key, defaultTTL, opts)
 			return held.Release, err
 		},
-	}, "evalsha", "eval")
+	}, []string{"evalsha", "eval"})
 }
 
 // bsmBackoff adapts backoffDelay to bsm.RetryStrategy.
@@ -118,11 +118,11 @@ func rueidisOptions(addr string, ttl time.Duration) rueidislock.LockerOption {
 }
 
 // rueidisLock gives each client its own connection.
-func rueidisLock(t redistest.T, n network, addr string, ttl time.Duration) lock {
+func rueidisLock(t redistest.T, n network, addr string, ttl time.Duration) implementation {
 	dial := func(ctx context.Context, addr string, _ *net.Dialer, _ *tls.Config) (net.Conn, error) {
 		return n.dial(ctx, "tcp", addr)
 	}
-	newClient := func() client {
+	newClient := func() lockClient {
 		opts := rueidisOptions(addr, ttl)
 		opts.ClientOption.DialCtxFn = dial
 		opts.ExtendInterval = ttl / 3
@@ -132,11 +132,15 @@ func rueidisLock(t redistest.T, n network, addr string, ttl time.Duration) lock 
 		t.Cleanup(locker.Close)
 		return rueidisClient(locker)
 	}
-	return lock{name: "rueidislock", commands: []string{"evalsha", "eval"}, newClient: newClient}
+	return implementation{
+		name:            "rueidislock",
+		countedCommands: []string{"evalsha", "eval"},
+		newClient:       newClient,
+	}
 }
 
-func rueidisClient(locker rueidislock.Locker) client {
-	return client{
+func rueidisClient(locker rueidislock.Locker) lockClient {
+	return lockClient{
 		tryLock: func(ctx context.Context, key string) (releaseFunc, error) {
 			_, unlock, err := locker.TryWithContext(ctx, key)
 			return infallibleRelease(unlock), err

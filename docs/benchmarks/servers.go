@@ -41,9 +41,9 @@ func (s servers) connect(t redistest.T, net network) []redis.UniversalClient {
 }
 
 // requests returns how many of l's commands the servers have executed since they started.
-func (s servers) requests(t redistest.T, l lock) float64 {
+func (s servers) requests(t redistest.T, l implementation) float64 {
 	var total float64
-	for _, command := range l.commands {
+	for _, command := range l.countedCommands {
 		total += s.sumInfo(t, "commandstats", "cmdstat_"+command+":calls=")
 	}
 	return total

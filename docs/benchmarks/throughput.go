@@ -54,7 +54,7 @@ func throughput(t redistest.T, w workload) *table {
 }
 
 // saturate runs cycles on distinct keys for d. Every worker runs at least one.
-func saturate(c client, workers int, d time.Duration) (completed, failed int) {
+func saturate(c lockClient, workers int, d time.Duration) (completed, failed int) {
 	deadline := time.Now().Add(d)
 	var successes, failures atomic.Int64
 	var wg sync.WaitGroup

@@ -30,11 +30,11 @@ func TestNewcomerOvertakes(t *testing.T) {
 		}
 
 		holdUntil("A", time.Minute)
-		w.At(time.Second / 2)
+		w.AdvanceTo(time.Second / 2)
 		holdUntil("B", 3*time.Minute)
-		w.At(time.Minute + time.Microsecond)
+		w.AdvanceTo(time.Minute + time.Microsecond)
 		holdUntil("C", 2*time.Minute)
-		w.At(4 * time.Minute)
+		w.AdvanceTo(4 * time.Minute)
 		assert.Equal(t, []string{"A", "C", "B"}, order)
 	})
 }

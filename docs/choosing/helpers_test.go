@@ -42,13 +42,13 @@ func runConcurrently(
 		results := make(chan bool, numClients)
 		for i := range numClients {
 			client := w.AddClient(fmt.Sprintf("S%d", i+1), node)
-			client.Then(func() {
+			client.Enqueue(func() {
 				ok, err := op(client.Redis())
 				assert.NoError(t, err)
 				results <- ok
 			})
 		}
-		w.At(time.Minute)
+		w.AdvanceTo(time.Minute)
 		for range numClients {
 			if <-results {
 				succeeded++

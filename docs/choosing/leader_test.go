@@ -28,7 +28,7 @@ func TestOneLeaderAtATime(t *testing.T) {
 		ctx, cancel := context.WithCancel(ctx)
 		startCandidate := func(name string) *sim.Client {
 			client := w.AddClient(name, node)
-			client.Then(func() {
+			client.Enqueue(func() {
 				lead(ctx, watchdog.New(client.Redis()), func(ctx context.Context) error {
 					record(name + " leads")
 					<-ctx.Done()
@@ -40,16 +40,16 @@ func TestOneLeaderAtATime(t *testing.T) {
 		}
 
 		a := startCandidate("A")
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		startCandidate("B")
-		w.At(time.Minute)
+		w.AdvanceTo(time.Minute)
 		a.Partition()
-		w.At(time.Minute + 16*time.Second)
+		w.AdvanceTo(time.Minute + 16*time.Second)
 		record("partition heals")
 		a.Heal()
-		w.At(2 * time.Minute)
+		w.AdvanceTo(2 * time.Minute)
 		cancel()
-		w.At(3 * time.Minute)
+		w.AdvanceTo(3 * time.Minute)
 	})
 	assert.Equal(t, []string{"A leads", "A stops", "B leads", "partition heals", "B stops"}, events)
 }

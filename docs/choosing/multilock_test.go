@@ -69,7 +69,7 @@ func TestSeveralLocksOrNone(t *testing.T) {
 				for _, n := range w.Nodes() {
 					n.Set("lock:c", "another client's token", time.Hour)
 				}
-				w.At(time.Minute)
+				w.AdvanceTo(time.Minute)
 				require.ErrorIs(t, doAll(ctx, do, ttl, keys, work), context.DeadlineExceeded)
 				assert.Equal(t, 1, runs, "work must not run without every lock")
 				assert.Empty(t, node.Value("lock:a"))
@@ -144,13 +144,13 @@ func contend(
 		node := w.AddNode("Redis")
 		for i, name := range []string{"A", "B"} {
 			client := w.AddClient(name, node)
-			client.Then(func() {
+			client.Enqueue(func() {
 				ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 				defer cancel()
 				errs[i] = doBoth(ctx, newDo(client.Redis()), ttl, keys[i], work)
 			})
 		}
-		w.At(10 * time.Minute)
+		w.AdvanceTo(10 * time.Minute)
 	})
 	t.Logf("%d of 2 clients entered, at most %d concurrently", section.entries, section.maxActive)
 	return section, errs

@@ -35,11 +35,11 @@ func TestOptimisticLockingDetectsConflict(t *testing.T) {
 		var errA, errB error
 		a.PauseBefore(resp.Named("MULTI"))
 		a.Do(func() { errA = sellOptimistically(ctx, a.Redis(), key) })
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		b.Do(func() { errB = sellOptimistically(ctx, b.Redis(), key) })
-		w.At(2 * time.Second)
+		w.AdvanceTo(2 * time.Second)
 		a.Resume()
-		w.At(3 * time.Second)
+		w.AdvanceTo(3 * time.Second)
 
 		assert.ErrorIs(t, errA, errSoldOut)
 		assert.NoError(t, errB)

@@ -28,11 +28,11 @@ func TestDelayedRestart(t *testing.T) {
 			a.acquireWithout(nodes[3:])
 			require.Positive(t, a.validity)
 
-			w.At(time.Second)
+			w.AdvanceTo(time.Second)
 			nodes[2].Crash()
-			w.At(time.Second + downtime)
+			w.AdvanceTo(time.Second + downtime)
 			nodes[2].RestartEmpty()
-			w.At(2*time.Second + downtime)
+			w.AdvanceTo(2*time.Second + downtime)
 			b.acquire()
 			require.Positive(t, b.validity, "N3, N4 and N5 vote for B")
 
@@ -46,9 +46,9 @@ func TestClockJumpGivesAVoteTwice(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		nodes, a, b := setUp(w)
 		a.acquireWithout(nodes[3:])
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		nodes[2].JumpClock(ttl)
-		w.At(2 * time.Second)
+		w.AdvanceTo(2 * time.Second)
 		b.acquire()
 		assert.Positive(t, b.validity)
 		assert.Less(t, w.Now(), a.validity, "A's lease is valid too")
@@ -60,12 +60,12 @@ func TestDelayDuringAcquireIsDetected(t *testing.T) {
 		_, a, b := setUp(w)
 		a.PauseAfter(resp.Acquires)
 		a.acquire()
-		w.At(ttl)
+		w.AdvanceTo(ttl)
 		a.Resume()
-		w.At(ttl + time.Second)
+		w.AdvanceTo(ttl + time.Second)
 		assert.Zero(t, a.validity, "A has five votes but no time left")
 
-		w.At(2*ttl + time.Second)
+		w.AdvanceTo(2*ttl + time.Second)
 		b.acquire()
 		assert.Positive(t, b.validity)
 	})
@@ -80,7 +80,7 @@ func TestConditionalStoresRejectStaleWrite(t *testing.T) {
 		require.Positive(t, a.validity)
 		fencedA, casA := fenced.read(1), cas.read("A")
 
-		w.At(ttl + time.Second)
+		w.AdvanceTo(ttl + time.Second)
 		b.acquire()
 		require.Positive(t, b.validity)
 		fencedB, casB := fenced.read(2), cas.read("B")
@@ -130,10 +130,10 @@ func (c *client) acquire() {
 // acquireWithout acquires while the given nodes are unavailable.
 func (c *client) acquireWithout(unavailable []*sim.Node) {
 	for _, node := range unavailable {
-		node.Refuse("LOADING Redis is loading the dataset in memory")
+		node.FailCommands("LOADING Redis is loading the dataset in memory")
 	}
 	c.acquire()
 	for _, node := range unavailable {
-		node.Accept()
+		node.Recover()
 	}
 }

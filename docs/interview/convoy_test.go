@@ -25,7 +25,7 @@ func TestConvoy(t *testing.T) {
 		done := make(chan time.Duration, workers)
 		for i := range workers {
 			c := w.AddClient(fmt.Sprintf("W%d", i+1), n)
-			c.Then(func() {
+			c.Enqueue(func() {
 				locker := watchdog.New(c.Redis())
 				err := locker.Do(context.Background(), "item:7", ttl, func(context.Context) error {
 					time.Sleep(work) // virtual
@@ -35,7 +35,7 @@ func TestConvoy(t *testing.T) {
 				done <- time.Since(start)
 			})
 		}
-		w.At(time.Minute)
+		w.AdvanceTo(time.Minute)
 		for range workers {
 			total = max(total, <-done)
 		}

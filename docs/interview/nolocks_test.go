@@ -47,15 +47,15 @@ func TestNightlyJob(t *testing.T) {
 				n := w.AddNode("Redis")
 				for i, pod := range []string{"pod 1", "pod 2", "pod 3"} {
 					p := w.AddClient(pod, n)
-					w.At(time.Duration(i) * 100 * time.Millisecond)
-					p.Then(func() {
+					w.AdvanceTo(time.Duration(i) * 100 * time.Millisecond)
+					p.Enqueue(func() {
 						tt.guard(context.Background(), p.Redis(), pod, func() {
 							runs.Add(1)
 							time.Sleep(tt.jobTime) // virtual
 						})
 					})
 				}
-				w.At(time.Second)
+				w.AdvanceTo(time.Second)
 			})
 			require.Equal(t, tt.wantRuns, runs.Load())
 		})

@@ -43,7 +43,7 @@ func TestTenLinesAfterLostReply(t *testing.T) {
 		n := w.AddNode("Redis")
 		a := w.AddClient("A", n)
 		a.LoseReply(resp.Named("SET"), 1)
-		a.Then(func() {
+		a.Enqueue(func() {
 			ctx, rdb := context.Background(), a.Redis().(*redis.Client)
 			token, err := lock(ctx, rdb, key)
 			require.ErrorIs(t, err, redis.Nil)
@@ -52,7 +52,7 @@ func TestTenLinesAfterLostReply(t *testing.T) {
 			require.NoError(t, err)
 			require.True(t, released)
 		})
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		require.Empty(t, n.Value(key))
 	})
 }

@@ -13,15 +13,18 @@ import (
 	"example.com/redislock/internal/sim/timeline"
 )
 
-// The work lasts for 95 s, and each fault begins at 12 s, after the first renewal.
+// withLock runs 95 s of work under a 30 s TTL, in virtual time. Each case's fault function runs at
+// 12 s, after the first renewal. Without a successful renewal, the work must stop after validity,
+// which is the TTL minus a safety margin.
 func TestMinimalWatchdog(t *testing.T) {
 	const work = 95 * time.Second
 	const firstRenewal, secondRenewal = 10 * time.Second, 20 * time.Second
 	tests := []struct {
-		name     string
-		fault    func(*sim.World, *sim.Node)
-		wantStop time.Duration
-		wantErr  error
+		name      string
+		fault     func(*sim.World, *sim.Node)
+		wantStop  time.Duration
+		wantErr   error
+		wantValue string // the key's value afterwards
 	}{
 		{
 			name:     "work outlives the TTL",
@@ -31,9 +34,9 @@ func TestMinimalWatchdog(t *testing.T) {
 		{
 			name: "one renewal fails",
 			fault: func(w *sim.World, node *sim.Node) {
-				node.Refuse("ERR unavailable")
-				w.At(25 * time.Second)
-				node.Accept()
+				node.FailCommands("ERR unavailable")
+				w.AdvanceTo(25 * time.Second)
+				node.Recover()
 			},
 			wantStop: work,
 		},
@@ -50,15 +53,16 @@ func TestMinimalWatchdog(t *testing.T) {
 			wantErr:  errLockLost,
 		},
 		{
-			name:     "another client holds the key",
-			fault:    func(_ *sim.World, node *sim.Node) { node.Set(key, "B", ttl) },
-			wantStop: secondRenewal,
-			wantErr:  errLockLost,
+			name:      "another client holds the key",
+			fault:     func(_ *sim.World, node *sim.Node) { node.Set(key, "B", time.Hour) },
+			wantValue: "B",
+			wantStop:  secondRenewal,
+			wantErr:   errLockLost,
 		},
 		{
 			name: "key is deleted after the last renewal",
 			fault: func(w *sim.World, node *sim.Node) {
-				w.At(92 * time.Second)
+				w.AdvanceTo(92 * time.Second)
 				node.Delete(key)
 			},
 			wantStop: work,
@@ -80,12 +84,12 @@ func TestMinimalWatchdog(t *testing.T) {
 					return nil
 				}
 				result := make(chan error, 1)
-				a.Then(func() { result <- withLock(context.Background(), rdb, key, job) })
-				w.At(12 * time.Second)
+				a.Enqueue(func() { result <- withLock(context.Background(), rdb, key, job) })
+				w.AdvanceTo(12 * time.Second)
 				tt.fault(w, node)
-				w.At(work + time.Second)
+				w.AdvanceTo(work + time.Second)
 				assert.ErrorIs(t, <-result, tt.wantErr)
-				assert.Empty(t, node.Value(key))
+				assert.Equal(t, tt.wantValue, node.Value(key))
 			})
 		})
 	}
@@ -99,7 +103,7 @@ func TestMinimalWatchdogSkipsWorkWhenBusy(t *testing.T) {
 		t.Error("the work ran without the lock")
 		return nil
 	})
-	assert.ErrorIs(t, err, redis.Nil)
+	assert.ErrorIs(t, err, redis.Nil, "go-redis's error for a refused SET NX")
 }
 
 func TestMinimalWatchdogReleasesAfterCancelAndPanic(t *testing.T) {

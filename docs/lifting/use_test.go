@@ -23,7 +23,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestOrderLockTranslatesErrors(t *testing.T) {
 	errWork := errors.New("work failed")
-	loading := func(n *sim.Node) { n.Refuse("LOADING Redis is loading the dataset in memory") }
+	loading := func(n *sim.Node) { n.FailCommands("LOADING Redis is loading the dataset in memory") }
 	held := func(n *sim.Node) { n.Set("lock:order:1", "B", time.Hour) }
 	tests := map[string]struct {
 		before, during func(n *sim.Node)
@@ -57,7 +57,7 @@ func TestOrderLockTranslatesErrors(t *testing.T) {
 						return tt.workErr
 					})
 				})
-				w.At(2 * time.Minute)
+				w.AdvanceTo(2 * time.Minute)
 				require.Equal(t, tt.wantOK, err == nil)
 				if tt.want != nil {
 					require.ErrorIs(t, err, tt.want)
@@ -81,9 +81,9 @@ func TestOrderLockReportsLoss(t *testing.T) {
 				return ctx.Err()
 			})
 		})
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		n.Delete("lock:order:1")
-		w.At(20 * time.Second)
+		w.AdvanceTo(20 * time.Second)
 		require.ErrorIs(t, err, errOverlap)
 	})
 }
@@ -112,17 +112,17 @@ func TestLogged(t *testing.T) {
 			}
 			err = locker.Do(context.Background(), "order:1", 30*time.Second, logged(work))
 		})
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		token := n.Value("lock:order:1")
 		require.Contains(t, token, " pod-7 ")
 		require.Contains(t, readLog(),
 			fmt.Sprintf(`msg="lock acquired" lock=order:1 token=%q`, token))
 		n.Delete("lock:order:1")
-		w.At(20 * time.Second)
+		w.AdvanceTo(20 * time.Second)
 		require.Contains(t, readLog(),
 			fmt.Sprintf(`msg="work cancelled" lock=order:1 token=%q cause="lock lost: `, token))
 		require.NotContains(t, readLog(), "releasing")
-		w.At(2 * time.Minute)
+		w.AdvanceTo(2 * time.Minute)
 		require.Contains(t, readLog(),
 			fmt.Sprintf(`msg="releasing lock" lock=order:1 token=%q`, token))
 		require.Len(t, strings.Split(strings.TrimSpace(readLog()), "\n"), 3)
@@ -141,9 +141,9 @@ func TestShortWaitReportsLossDuringPartition(t *testing.T) {
 				return ctx.Err()
 			})
 		})
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		a.Partition()
-		w.At(time.Minute)
+		w.AdvanceTo(time.Minute)
 		require.ErrorIs(t, err, lock.ErrLockLost)
 	})
 }
@@ -161,7 +161,7 @@ func TestShortWaitDoesNotLimitTheWork(t *testing.T) {
 				return ctx.Err()
 			})
 		})
-		w.At(10 * time.Millisecond)
+		w.AdvanceTo(10 * time.Millisecond)
 		b.Do(func() {
 			locker := lock.New(b.Redis())
 			errB = withShortWait(context.Background(), locker, func(context.Context) error {
@@ -169,10 +169,10 @@ func TestShortWaitDoesNotLimitTheWork(t *testing.T) {
 				return nil
 			})
 		})
-		w.At(2 * time.Second)
+		w.AdvanceTo(2 * time.Second)
 		require.ErrorIs(t, errB, lock.ErrNotAcquired)
 		require.ErrorIs(t, errB, context.DeadlineExceeded)
-		w.At(2 * time.Minute)
+		w.AdvanceTo(2 * time.Minute)
 		require.NoError(t, errA)
 
 		a.Do(func() {
@@ -182,9 +182,9 @@ func TestShortWaitDoesNotLimitTheWork(t *testing.T) {
 				return context.Cause(ctx)
 			})
 		})
-		w.At(2*time.Minute + time.Second)
+		w.AdvanceTo(2*time.Minute + time.Second)
 		n.Delete("lock:order:1")
-		w.At(3 * time.Minute)
+		w.AdvanceTo(3 * time.Minute)
 		require.ErrorIs(t, errLost, lock.ErrLockLost)
 	})
 }

@@ -57,7 +57,11 @@ func (tr *trial) timeline(verdict, why string) string {
 	for i := range history.Events {
 		abbreviateScript(&history.Events[i])
 	}
-	finding := sim.Finding{Verdict: sim.Verdict(verdict), Event: len(history.Events) - 1, Why: why}
+	finding := sim.Finding{
+		Verdict:    sim.Verdict(verdict),
+		EventIndex: len(history.Events) - 1,
+		Why:        why,
+	}
 	return timeline.Render(history, finding, term.NoColour)
 }
 

@@ -28,7 +28,7 @@ func redisDown(tr *trial) {
 }
 
 func redisRejectsCommands(tr *trial) {
-	tr.redis.Refuse("OOM command not allowed")
+	tr.redis.FailCommands("OOM command not allowed")
 	expectFailClosed(tr)
 }
 

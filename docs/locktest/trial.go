@@ -142,7 +142,7 @@ func (tr *trial) awaitBackgroundFault() {
 // tick is the time between two actions of a scenario: one second with the default TTL.
 func (tr *trial) tick() time.Duration { return tr.ttl / 30 }
 
-func (tr *trial) sleep(d time.Duration) { tr.world.At(tr.world.Now() + d) }
+func (tr *trial) sleep(d time.Duration) { tr.world.AdvanceTo(tr.world.Now() + d) }
 
 // outlastTTL sleeps until a key that was written just now has expired, with some slack.
 func (tr *trial) outlastTTL() { tr.sleep(tr.ttl + 4*tr.tick()) }

@@ -48,13 +48,13 @@ func TestReplaceAnotherLock(t *testing.T) {
 				node := w.AddNode("Redis")
 				for i, names := range tt.pods {
 					pod := w.AddClient(fmt.Sprintf("pod %d", i+1), node)
-					w.At(time.Duration(i) * time.Second)
-					pod.Then(func() {
+					w.AdvanceTo(time.Duration(i) * time.Second)
+					pod.Enqueue(func() {
 						locker := lock.New(pod.Redis())
 						assert.NoError(w, withLocks(context.Background(), locker, names, work))
 					})
 				}
-				w.At(time.Minute)
+				w.AdvanceTo(time.Minute)
 			})
 			require.Equal(t, tt.wantOverlap, overlap.Load())
 			require.EqualValues(t, 2, completed.Load())

@@ -45,7 +45,7 @@ func TestNoRetriesMeansHeld(t *testing.T) {
 		assert.ErrorIs(t, lockWithRetriesFixed(ctx, b.rdb, key, newToken(), 0), errBusy, "fix")
 	})
 	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
-		node.Refuse("LOADING Redis is loading the dataset in memory")
+		node.FailCommands("LOADING Redis is loading the dataset in memory")
 		err := lockWithRetriesFixed(ctx, a.rdb, key, newToken(), 1)
 		assert.ErrorContains(t, err, "LOADING")
 		assert.NotErrorIs(t, err, errBusy, "fix: an outage is not contention")

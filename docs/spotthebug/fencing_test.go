@@ -34,7 +34,7 @@ func TestFencingCounterExpires(t *testing.T) {
 			for range 3 {
 				require.NoError(t, s.writeFixed(must(next(ctx, a.rdb, "order:1")), "before"))
 			}
-			w.At(25 * time.Hour)
+			w.AdvanceTo(25 * time.Hour)
 			err = s.writeFixed(must(next(ctx, b.rdb, "order:1")), "after")
 		})
 		return err

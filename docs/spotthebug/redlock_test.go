@@ -22,11 +22,11 @@ func TestQuorumOfReachableNodes(t *testing.T) {
 				node.Crash()
 			}
 			ok = acquire(ctx, a.nodes, key, newToken())
-			w.At(10 * time.Second)
+			w.AdvanceTo(10 * time.Second)
 			for _, node := range nodes[:3] {
 				node.Restart()
 			}
-			w.At(11 * time.Second)
+			w.AdvanceTo(11 * time.Second)
 			assert.True(t, acquire(ctx, b.nodes, key, newToken()), "B acquires the other three")
 		})
 		return ok
@@ -44,7 +44,7 @@ func TestElapsedOnTheWallClock(t *testing.T) {
 			a.PauseAfter(resp.Acquires)
 			validity := make(chan time.Duration, 1)
 			a.Do(func() { validity <- acquire(a.nodes, wall) })
-			w.At(10 * time.Second)
+			w.AdvanceTo(10 * time.Second)
 			offset = -time.Minute
 			a.Resume()
 			excess = <-validity - nodes[0].TTL(key)
@@ -64,12 +64,12 @@ func TestElapsedOnTheWallClock(t *testing.T) {
 func TestDriftAdded(t *testing.T) {
 	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
 		a.mustLock()
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		node.JumpClock(ttl / 100) // The server's clock runs 1% fast.
 
-		w.At(validityFixed(0) - time.Millisecond)
+		w.AdvanceTo(validityFixed(0) - time.Millisecond)
 		assert.False(t, b.tryLock(), "fix: the key outlives A's deadline")
-		w.At(validity(0) - time.Millisecond)
+		w.AdvanceTo(validity(0) - time.Millisecond)
 		assert.True(t, b.tryLock(), "bug: B acquires before A's deadline")
 	})
 }
@@ -95,7 +95,7 @@ func TestValidityNotReturned(t *testing.T) {
 		require.True(t, acquireInTime(ctx, a.nodes, key, newToken()))
 		assumedDeadline := w.Now() + ttl
 		nodes[3].Resume()
-		w.At(31 * time.Second)
+		w.AdvanceTo(31 * time.Second)
 		assert.True(t, acquireQuorumFixed(ctx, b.nodes, key, newToken()))
 		assert.Less(t, w.Now(), assumedDeadline, "bug: A still relies on the lock")
 	})

@@ -38,9 +38,9 @@ func TestReentryFromMemory(t *testing.T) {
 			m := newManager(a.rdb)
 			owner := newToken()
 			require.True(t, must(tryLock(m, ctx, key, owner)))
-			w.At(31 * time.Second)
+			w.AdvanceTo(31 * time.Second)
 			require.True(t, b.tryLock())
-			w.At(32 * time.Second)
+			w.AdvanceTo(32 * time.Second)
 			ok, _ = tryLock(m, ctx, key, owner)
 		})
 		return ok
@@ -55,11 +55,11 @@ func TestReentryReportsAGapInTheLease(t *testing.T) {
 		m := newManager(a.rdb)
 		owner := newToken()
 		require.True(t, must(m.tryLockFixed(ctx, key, owner)))
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		require.True(t, must(m.tryLockFixed(ctx, key, owner)), "the lease is still valid")
-		w.At(32 * time.Second)
+		w.AdvanceTo(32 * time.Second)
 		require.True(t, b.tryLock())
-		w.At(70 * time.Second) // B's key has expired too.
+		w.AdvanceTo(70 * time.Second) // B's key has expired too.
 
 		ok, err := m.tryLockFixed(ctx, key, owner)
 		assert.False(t, ok)

@@ -16,15 +16,15 @@ func TestReleaseErrorsSwallowed(t *testing.T) {
 	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
 		token := a.mustLock()
 
-		node.Refuse("LOADING Redis is loading the dataset in memory")
+		node.FailCommands("LOADING Redis is loading the dataset in memory")
 		assert.False(t, tryRelease(ctx, a.rdb, key, token), "bug: false for an outage")
 		err := release(ctx, a.rdb, key, token)
 		assert.ErrorContains(t, err, "outcome unknown", "fix")
 		assert.NotErrorIs(t, err, errExpired)
 		assert.NotErrorIs(t, err, errStolen)
-		node.Accept()
+		node.Recover()
 
-		w.At(31 * time.Second)
+		w.AdvanceTo(31 * time.Second)
 		assert.False(t, tryRelease(ctx, a.rdb, key, token), "bug: false for an expired lock")
 		assert.ErrorIs(t, release(ctx, a.rdb, key, token), errExpired, "fix")
 
@@ -38,20 +38,20 @@ func TestOneIDPerObject(t *testing.T) {
 	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
 		shared := newMutex(a.rdb, key)
 		require.True(t, must(shared.tryLock(ctx)), "first request")
-		w.At(31 * time.Second)
+		w.AdvanceTo(31 * time.Second)
 		require.True(t, must(shared.tryLock(ctx)), "second request")
-		w.At(32 * time.Second)
+		w.AdvanceTo(32 * time.Second)
 		assert.NoError(t, shared.unlock(ctx), "first request")
-		w.At(33 * time.Second)
+		w.AdvanceTo(33 * time.Second)
 		assert.True(t, b.tryLock(), "bug: B overlaps with the second request")
 	})
 	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
 		first := must(acquire(ctx, a.rdb, key))
-		w.At(31 * time.Second)
+		w.AdvanceTo(31 * time.Second)
 		must(acquire(ctx, a.rdb, key))
-		w.At(32 * time.Second)
+		w.AdvanceTo(32 * time.Second)
 		assert.ErrorIs(t, first.unlock(ctx), errStolen)
-		w.At(33 * time.Second)
+		w.AdvanceTo(33 * time.Second)
 		assert.False(t, b.tryLock(), "fix")
 	})
 }
@@ -69,7 +69,7 @@ func TestUnlockOnTheRequestsContext(t *testing.T) {
 				return ctx.Err()
 			})
 			require.ErrorIs(t, err, context.Canceled)
-			w.At(time.Second)
+			w.AdvanceTo(time.Second)
 			released = b.tryLock()
 		})
 		return released

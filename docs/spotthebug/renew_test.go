@@ -16,9 +16,9 @@ import (
 func TestRenewalWithoutOwnerCheck(t *testing.T) {
 	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
 		token := a.mustLock()
-		w.At(31 * time.Second)
+		w.AdvanceTo(31 * time.Second)
 		require.True(t, b.tryLock())
-		w.At(40 * time.Second)
+		w.AdvanceTo(40 * time.Second)
 
 		assert.False(t, must(renew(ctx, a.rdb, key, token)), "fix: A learns of the loss")
 		assert.Equal(t, 21*time.Second, node.TTL(key), "fix: B's TTL is unchanged")
@@ -32,14 +32,14 @@ func TestExtendIntoThePast(t *testing.T) {
 	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
 		token := a.mustLock()
 		past := time.Now()
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 
 		held, err := extendUntilFixed(ctx, a.rdb, key, token, past)
 		assert.Error(t, err)
 		assert.False(t, held)
 		assert.False(t, b.tryLock(), "fix: A keeps the rest of its lease")
 
-		w.At(2 * time.Second)
+		w.AdvanceTo(2 * time.Second)
 		assert.True(t, must(extendUntil(ctx, a.rdb, key, token, past)), "bug: A sees a success")
 		assert.True(t, b.tryLock(), "bug: the key was deleted")
 	})
@@ -52,11 +52,11 @@ func TestDeadlineCountedFromTheReply(t *testing.T) {
 	pastExpiry := func(renew renewFunc) (excess time.Duration) {
 		withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
 			token := a.mustLock()
-			w.At(time.Second)
+			w.AdvanceTo(time.Second)
 			a.PauseAfter(resp.Extends)
 			var deadline time.Time
 			a.Do(func() { deadline = must(renew(ctx, a.rdb, key, token)) })
-			w.At(21 * time.Second)
+			w.AdvanceTo(21 * time.Second)
 			a.Resume()
 			require.NotZero(t, deadline)
 			excess = time.Until(deadline) - node.TTL(key)
@@ -80,7 +80,7 @@ func TestRenewalThatOnlyLogs(t *testing.T) {
 	for name, fault := range map[string]func(*sim.Node, *client){
 		"key deleted": func(node *sim.Node, _ *client) { node.Delete(key) },
 		"partition":   func(_ *sim.Node, a *client) { a.Partition() },
-		"read-only":   func(node *sim.Node, _ *client) { node.Refuse("READONLY replica") },
+		"read-only":   func(node *sim.Node, _ *client) { node.FailCommands("READONLY replica") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			causeWhenBAcquires := func(watch watchFunc) (cause error) {
@@ -89,10 +89,10 @@ func TestRenewalThatOnlyLogs(t *testing.T) {
 					defer cancel(nil)
 					sent := time.Now()
 					go watch(work, a.rdb, key, a.mustLock(), sent, cancel)
-					w.At(12 * time.Second)
+					w.AdvanceTo(12 * time.Second)
 					fault(node, a)
-					w.At(40500 * time.Millisecond)
-					node.Accept()
+					w.AdvanceTo(40500 * time.Millisecond)
+					node.Recover()
 					require.True(t, b.tryLock())
 					cause = context.Cause(work)
 				})
@@ -110,10 +110,10 @@ func TestFixedWatchdogAllowsForSlowAcquire(t *testing.T) {
 		defer cancel(nil)
 		sent := time.Now()
 		token := a.mustLock()
-		w.At(5 * time.Second) // The watchdog starts late, as it does after a slow reply.
+		w.AdvanceTo(5 * time.Second) // The watchdog starts late, as it does after a slow reply.
 		a.Partition()
 		go keepAliveFixed(work, a.rdb, key, token, sent, cancel)
-		w.At(ttl - time.Millisecond)
+		w.AdvanceTo(ttl - time.Millisecond)
 		assert.ErrorIs(t, context.Cause(work), errLost)
 	})
 }
@@ -135,14 +135,14 @@ func TestWatchdogsIndexedByKey(t *testing.T) {
 	secondLosesLock := func(start startFunc) (lost bool) {
 		withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
 			stopFirst := start(a.rdb, key, a.mustLock())
-			w.At(12 * time.Second)
+			w.AdvanceTo(12 * time.Second)
 			node.Delete(key)
-			w.At(21 * time.Second)
+			w.AdvanceTo(21 * time.Second)
 			stopSecond := start(a.rdb, key, a.mustLock())
 			defer stopSecond()
-			w.At(25 * time.Second)
+			w.AdvanceTo(25 * time.Second)
 			stopFirst()
-			w.At(time.Minute)
+			w.AdvanceTo(time.Minute)
 			lost = b.tryLock()
 		})
 		return lost

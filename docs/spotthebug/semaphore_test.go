@@ -43,13 +43,13 @@ func TestCounterOfHoldersLeaksOnCrash(t *testing.T) {
 	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
 		require.Equal(t, permits, successes(a.tryPermit))
 		a.Crash()
-		w.At(time.Hour)
+		w.AdvanceTo(time.Hour)
 		assert.Zero(t, successes(b.tryPermit), "bug: the permits are gone forever")
 	})
 	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
 		require.Equal(t, permits, successes(func() bool { return a.trySlot() == nil }))
 		a.Crash()
-		w.At(time.Hour)
+		w.AdvanceTo(time.Hour)
 		assert.Equal(t, permits, successes(func() bool { return b.trySlot() == nil }), "fix")
 	})
 }
@@ -81,7 +81,7 @@ func TestCounterOfHoldersWithTTL(t *testing.T) {
 		require.NoError(t, a.rdb.Expire(ctx, pool, ttl).Err())
 		require.False(t, b.tryPermit())
 
-		w.At(ttl + time.Second)
+		w.AdvanceTo(ttl + time.Second)
 		assert.True(t, b.tryPermit(), "bug: the counter expired, so there are four holders")
 		for range permits {
 			require.NoError(t, releasePermit(ctx, a.rdb, pool))
@@ -98,11 +98,11 @@ func TestWriterAcquiresEverySlot(t *testing.T) {
 		for range 2 {
 			assert.NoError(t, reader.trySlot(), "the writer has rolled back")
 		}
-		w.At(10 * time.Second)
+		w.AdvanceTo(10 * time.Second)
 		require.NoError(t, last.unlock(ctx))
 		assert.ErrorIs(t, writer.tryAllSlots(), errBusy, "two readers remain")
 
-		w.At(ttl + time.Second)
+		w.AdvanceTo(ttl + time.Second)
 		assert.NoError(t, writer.tryAllSlots())
 		assert.ErrorIs(t, reader.trySlot(), errBusy)
 		assert.ErrorIs(t, writer.tryAllSlots(), errBusy)
@@ -147,7 +147,7 @@ func TestReadersStarveTheWriter(t *testing.T) {
 		}
 		current := read()
 		for range 60 {
-			w.At(w.Now() + time.Second)
+			w.AdvanceTo(w.Now() + time.Second)
 			next := read()
 			require.NoError(t, current.unlock(ctx))
 			current = next

@@ -133,7 +133,7 @@ var inputCases = []testCase{
 			_, err = a.Lock(t.timeout(20*time.Millisecond), name, ttl)
 			assertShort(err, "Lock")
 
-			t.server.Refuse(replyPermanent)
+			t.server.FailCommands(replyPermanent)
 			_, err = a.TryLock(ctx, name, ttl)
 			assertShort(err, "TryLock")
 			assert.ErrorContains(t, err, "order:xxx")
@@ -143,7 +143,7 @@ var inputCases = []testCase{
 				assertShort(lock.cause(), "the context's cause")
 			}
 			assertShort(lock.Unlock(ctx), "Unlock")
-			t.server.Accept()
+			t.server.Recover()
 		},
 	},
 }

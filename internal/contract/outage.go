@@ -37,8 +37,8 @@ var outageCases = []testCase{
 				"ERR max number of clients reached",
 			} {
 				assertSurvives(t, a.retryingMethods(), func() {
-					t.server.Refuse(reply)
-					time.AfterFunc(300*time.Millisecond, t.server.Accept)
+					t.server.FailCommands(reply)
+					time.AfterFunc(300*time.Millisecond, t.server.Recover)
 				})
 			}
 		},
@@ -51,8 +51,8 @@ var outageCases = []testCase{
 		only:  virtualTime,
 		run: func(t *fixture) {
 			a := t.newClient("A")
-			t.server.Refuse(replyLoading)
-			time.AfterFunc(20*time.Second, t.server.Accept)
+			t.server.FailCommands(replyLoading)
+			time.AfterFunc(20*time.Second, t.server.Recover)
 			_, err := a.Lock(ctx, key, ttl)
 			assertRedisError(t, err, replyLoading)
 			_, err = a.withOptions(locks.Options{Patience: time.Minute}).Lock(ctx, key, ttl)

@@ -53,9 +53,9 @@ var releaseOutcomeCases = []testCase{
 		run: func(t *fixture) {
 			lock := t.newClient("A").mustAcquire(key)
 			for _, reply := range t.errorReplies() {
-				t.server.Refuse(reply)
+				t.server.FailCommands(reply)
 				assertRedisError(t, lock.Unlock(ctx), reply)
-				t.server.Accept()
+				t.server.Recover()
 				assertRedisState(t)
 			}
 			assert.NoError(t, lock.Unlock(ctx))
@@ -68,9 +68,9 @@ var releaseOutcomeCases = []testCase{
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			lock := a.mustAcquire(key)
-			t.server.Refuse(replyPermanent)
+			t.server.FailCommands(replyPermanent)
 			assertSends(t, a, 1, func() { assertOtherError(t, lock.Unlock(ctx)) })
-			t.server.Accept()
+			t.server.Recover()
 			t.expireKey(redisKey)
 			assertErrorIsOnly(t, lock.Unlock(ctx), t.ErrExpired)
 		},
@@ -174,9 +174,9 @@ var releaseOutcomeCases = []testCase{
 			restore()
 			assert.Zero(t, t.server.TTL(redisKey), "the release was not executed")
 
-			t.server.Refuse(replyPermanent)
+			t.server.FailCommands(replyPermanent)
 			assertOtherError(t, lock.Unlock(ctx))
-			t.server.Accept()
+			t.server.Recover()
 			assert.NoError(t, lock.Unlock(ctx), "Unlock after a lost reply")
 		},
 	},

@@ -145,10 +145,10 @@ var renewalCases = []testCase{
 			t.newClient("A").mustAcquire(key)
 			for _, reply := range t.errorReplies() {
 				t.advance(9 * time.Second)
-				t.server.Refuse(reply)
+				t.server.FailCommands(reply)
 				t.advance(16 * time.Second)
 				assertRedisState(t)
-				t.server.Accept()
+				t.server.Recover()
 				t.advance(35 * time.Second)
 				assertRedisState(t)
 			}
@@ -175,10 +175,10 @@ var renewalCases = []testCase{
 		run: func(t *fixture) {
 			lock := t.newClient("A").mustAcquire(key)
 			t.advanceTo(11 * time.Second)
-			t.server.Refuse(replyLoading)
+			t.server.FailCommands(replyLoading)
 			<-lock.Context().Done()
 			assertLost(t, lock)
-			t.server.Accept()
+			t.server.Recover()
 			tries := t.world.History().Times("extend", replyLoading)
 			assert.LessOrEqual(t, len(tries), 25, "%v", tries)
 		},

@@ -38,10 +38,10 @@ var deadlineCases = []testCase{
 			a := t.newClient("A")
 			for i := range 100 { // the sleep and the timer end together, in random order
 				lock := a.mustAcquire(fmt.Sprint("order:", i))
-				t.server.Refuse(replyLoading)
+				t.server.FailCommands(replyLoading)
 				time.Sleep(lock.remaining()) // virtual
 				assertLost(t, lock)
-				t.server.Accept()
+				t.server.Recover()
 			}
 		},
 	},
@@ -64,13 +64,13 @@ var deadlineCases = []testCase{
 			"the key can expire, and the cause names the failure.",
 		run: func(t *fixture) {
 			a := t.newClient("A")
-			refuse := func() { t.server.Refuse(replyLoading) }
+			refuse := func() { t.server.FailCommands(replyLoading) }
 			faults := []struct {
 				start, stop func()
 				cause       string
 			}{
 				{start: t.server.Hang, stop: t.server.Resume, cause: "no reply"},
-				{start: refuse, stop: t.server.Accept, cause: replyLoading},
+				{start: refuse, stop: t.server.Recover, cause: replyLoading},
 				{start: t.server.Crash, stop: t.server.Restart, cause: "connection refused"},
 				{start: a.Partition, stop: a.Heal, cause: "connection refused"},
 			}

@@ -146,9 +146,9 @@ var extendCases = []testCase{
 			"flight, so a later Extend counts in full.",
 		run: func(t *fixture) {
 			lock := t.newClient("A").mustAcquire(key)
-			t.server.Refuse(replyLoading)
+			t.server.FailCommands(replyLoading)
 			assertOtherError(t, lock.Extend(ctx, 3*time.Second))
-			t.server.Accept()
+			t.server.Recover()
 			t.advanceTo(10 * time.Second)
 			assertRedisState(t)
 			assert.LessOrEqual(t, t.server.TTL(redisKey), 3*time.Second)
@@ -216,9 +216,9 @@ var extendCases = []testCase{
 		run: func(t *fixture) {
 			lock := t.newClient("A").mustAcquire(key)
 			t.advanceTo(19900 * time.Millisecond)
-			t.server.Refuse(replyLoading)
+			t.server.FailCommands(replyLoading)
 			assertOtherError(t, lock.Extend(ctx, time.Hour))
-			t.server.Accept()
+			t.server.Recover()
 			t.advanceTo(25 * time.Second)
 			assert.Equal(t, "[10s 20s]", fmt.Sprint(t.renewalTimes()))
 		},
@@ -228,9 +228,9 @@ var extendCases = []testCase{
 		description: "If Redis rejects a longer TTL, renewals continue with the old one.",
 		run: func(t *fixture) {
 			lock := t.newClient("A").mustAcquire(key)
-			t.server.Refuse(replyLoading)
+			t.server.FailCommands(replyLoading)
 			assertOtherError(t, lock.Extend(ctx, time.Hour))
-			t.server.Accept()
+			t.server.Recover()
 			t.advanceTo(time.Minute)
 			assert.LessOrEqual(t, t.server.TTL(redisKey), ttl)
 		},

@@ -189,11 +189,11 @@ var renewalUnlockCases = []testCase{
 			var sent atomic.Int32
 			a.beforeCommand(func(context.Context) {
 				if sent.Add(1) == 2 {
-					t.server.Refuse(replyLoading)
+					t.server.FailCommands(replyLoading)
 				}
 			})
 			assert.ErrorContains(t, lock.Unlock(ctx), replyLoading)
-			t.server.Accept()
+			t.server.Recover()
 			assert.NoError(t, lock.Unlock(ctx))
 		},
 	},

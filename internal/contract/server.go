@@ -28,8 +28,8 @@ type server interface {
 	Crash()
 	Restart()
 	RestartEmpty()
-	Refuse(reply string) // answers every command with this error, until Accept
-	Accept()
+	FailCommands(reply string) // answers every command with this error, until Recover
+	Recover()
 	ExhaustMemory()
 	RestoreMemory()
 

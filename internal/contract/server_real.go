@@ -68,18 +68,18 @@ func (s *realServer) RestartEmpty() {
 	s.admin.FlushAll(ctx)
 }
 
-func (s *realServer) Refuse(reply string) {
+func (s *realServer) FailCommands(reply string) {
 	for _, link := range s.links {
-		link.Refuse(reply)
+		link.FailCommands(reply)
 	}
 }
 
-// Accept first lets the commands in flight be refused, because a call that has abandoned one
-// counts as not executed.
-func (s *realServer) Accept() {
+// Recover first lets the commands in flight fail, because a call that has abandoned one counts as
+// not executed.
+func (s *realServer) Recover() {
 	for _, link := range s.links {
 		eventually(link.idle)
-		link.Accept()
+		link.Recover()
 	}
 }
 

@@ -18,8 +18,8 @@ func (s simServer) Connect(name string, opts ...redisOption) link {
 	return simLink{s.world.AddClient(name, s.Node, opts...), s.world}
 }
 
-func (s simServer) ExhaustMemory()       { s.Refuse(replyOOM) }
-func (s simServer) RestoreMemory()       { s.Accept() }
+func (s simServer) ExhaustMemory()       { s.FailCommands(replyOOM) }
+func (s simServer) RestoreMemory()       { s.Recover() }
 func (s simServer) Slack() time.Duration { return 0 }
 
 type simLink struct {

@@ -18,7 +18,7 @@ func (t *fixture) now() time.Duration { return t.world.Now() }
 // advanceTo runs the simulation until the given time since the case started.
 func (t *fixture) advanceTo(at time.Duration) {
 	require.LessOrEqual(t, t.now(), at, "an earlier call took too long")
-	t.world.At(at)
+	t.world.AdvanceTo(at)
 }
 
 // advance runs the simulation for d.
@@ -27,9 +27,9 @@ func (t *fixture) advance(d time.Duration) { t.advanceTo(t.now() + d) }
 // outageBetween runs the simulation until end. From start on, Redis replies LOADING.
 func (t *fixture) outageBetween(start, end time.Duration) {
 	t.advanceTo(start)
-	t.server.Refuse(replyLoading)
+	t.server.FailCommands(replyLoading)
 	t.advanceTo(end)
-	t.server.Accept()
+	t.server.Recover()
 }
 
 // commandTimes returns when Redis received each command.
@@ -44,4 +44,7 @@ func (t *fixture) commandTimes() []time.Duration {
 }
 
 // renewalTimes returns when Redis executed each successful renewal or Extend.
-func (t *fixture) renewalTimes() []time.Duration { return t.world.History().Times("extend", "1") }
+func (t *fixture) renewalTimes() []time.Duration {
+	const successReply = "1"
+	return t.world.History().Times("extend", successReply)
+}

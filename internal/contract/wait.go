@@ -112,10 +112,10 @@ var waitCases = []testCase{
 		run: func(t *fixture) {
 			t.newClient("A").mustAcquire(key)
 			wait := t.newClient("B").startWaiting(ctx)
-			t.server.Refuse(replyPermanent)
+			t.server.FailCommands(replyPermanent)
 			_, err := wait()
 			assertOtherError(t, err)
-			t.server.Accept()
+			t.server.Recover()
 		},
 	},
 	{
@@ -217,10 +217,10 @@ var waitCases = []testCase{
 		only: virtualTime,
 		run: func(t *fixture) {
 			a := t.newClient("A")
-			t.server.Refuse(replyLoading)
+			t.server.FailCommands(replyLoading)
 			_, err := a.Lock(t.timeout(10*time.Second), key, ttl)
 			assertOtherError(t, err)
-			t.server.Accept()
+			t.server.Recover()
 			assert.LessOrEqual(t, len(a.Requests()), 30)
 		},
 	},

@@ -8,8 +8,8 @@ import (
 // lastSlot is the highest hash slot of a Redis Cluster.
 const lastSlot = 16383
 
-// Cluster is a Redis Cluster of two primaries. One of them serves nearly all slots, so a test
-// knows where its keys are. It needs Redis 7 or later.
+// Cluster is a Redis Cluster of two primaries and a replica. One primary serves nearly all slots,
+// so a test knows where its keys are. It needs Redis 7 or later.
 type Cluster struct {
 	Primary *Server // serves every slot but the last
 	Replica *Server // replicates Primary
@@ -30,7 +30,7 @@ func StartCluster(t T, args ...string) *Cluster {
 			"--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(busPort),
 			"--cluster-node-timeout", "60000", // no automatic failover on a busy machine
 		}, args...)...)
-		node.do("CLUSTER", "SET-CONFIG-EPOCH", i+1)
+		node.do("CLUSTER", "SET-CONFIG-EPOCH", i+1) // distinct, to avoid an epoch collision
 		for _, earlier := range nodes {
 			earlier.do("CLUSTER", "MEET", "127.0.0.1", node.port, busPort)
 		}

@@ -29,7 +29,7 @@ type Proxy struct {
 	mu          sync.Mutex
 	target      string
 	partitioned bool
-	refusal     string // the error set by Refuse
+	refusal     string // the error set by FailCommands
 	clients     []net.Conn
 	requests    []string
 	rules       []proxyRule
@@ -79,16 +79,16 @@ func (p *Proxy) addRule(rule proxyRule) {
 	p.rules = append(p.rules, rule)
 }
 
-// Refuse makes the proxy reply with an error, such as "READONLY ...", instead of forwarding
+// FailCommands makes the proxy reply with an error, such as "READONLY ...", instead of forwarding
 // requests. Other faults take precedence.
-func (p *Proxy) Refuse(message string) {
+func (p *Proxy) FailCommands(message string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.refusal = message
 }
 
-// Accept ends Refuse.
-func (p *Proxy) Accept() { p.Refuse("") }
+// Recover ends FailCommands.
+func (p *Proxy) Recover() { p.FailCommands("") }
 
 // Delay delays each reply by d from now on, on top of other faults.
 func (p *Proxy) Delay(d time.Duration) {

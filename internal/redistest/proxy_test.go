@@ -228,11 +228,11 @@ func TestDelay(t *testing.T) {
 	require.NoError(t, c.Get(ctx, "k").Err())
 	require.GreaterOrEqual(t, time.Since(start), 2*d)
 
-	p.Refuse("OOM command not allowed")
+	p.FailCommands("OOM command not allowed")
 	start = time.Now()
 	require.EqualError(t, c.Del(ctx, "k").Err(), "OOM command not allowed")
 	require.GreaterOrEqual(t, time.Since(start), d)
-	p.Accept()
+	p.Recover()
 
 	p.Delay(time.Hour)
 	async(func() error { return c.Set(ctx, "k", "w", 0).Err() })
@@ -264,10 +264,10 @@ func TestRefuse(t *testing.T) {
 	ctx := t.Context()
 	_, p, direct := startProxy(t)
 	c := p.Client(t, noRetries)
-	p.Refuse("OOM command not allowed")
+	p.FailCommands("OOM command not allowed")
 	require.EqualError(t, c.Set(ctx, "k", "v", 0).Err(), "OOM command not allowed")
 	require.Zero(t, direct.DBSize(ctx).Val())
-	p.Accept()
+	p.Recover()
 	require.NoError(t, c.Set(ctx, "k", "v", 0).Err())
 	require.EqualValues(t, 1, c.PoolStats().TotalConns)
 }
@@ -278,7 +278,7 @@ func TestFaultsSkipTheHandshake(t *testing.T) {
 	everything := func([]string) bool { return true }
 	p.LoseRequest(everything, 1)
 	p.LoseReply(everything, 1)
-	p.Refuse("ERR no")
+	p.FailCommands("ERR no")
 	p.Delay(time.Hour)
 	late := p.DeliverLate(everything)
 	require.NoError(t, p.Client(t, noRetries).Ping(t.Context()).Err())

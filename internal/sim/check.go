@@ -94,12 +94,12 @@ func (c *checker) run() Finding {
 			return *f
 		}
 	}
-	return Finding{Verdict: Safe, Event: -1, Why: "no violation"}
+	return Finding{Verdict: Safe, EventIndex: -1, Why: "no violation"}
 }
 
 // violation returns a finding at the current event.
 func (c *checker) violation(v Verdict, format string, args ...any) *Finding {
-	return &Finding{Verdict: v, Event: c.seq - 1, Why: fmt.Sprintf(format, args...)}
+	return &Finding{Verdict: v, EventIndex: c.seq - 1, Why: fmt.Sprintf(format, args...)}
 }
 
 // apply updates the state with one event. It returns nil unless the event is a violation.
@@ -130,7 +130,7 @@ func (c *checker) apply(e Event) *Finding {
 func (c *checker) onCall(e Event) *Finding {
 	if e.Text == SendsRenewal {
 		return c.violation(RenewsLate,
-			"%s sends a renewal at %v, after leaving the critical section.", e.Client, e.Time())
+			"%s sends a renewal at %v, after leaving the critical section.", e.Client, e.RoundedAt())
 	}
 	delete(c.acquired, e.Client)
 	return nil
@@ -142,7 +142,7 @@ func (c *checker) onReturn(e Event) *Finding {
 		return c.onBusy(e)
 	case StillBusy:
 		return c.violation(Stuck,
-			"%s finds the lock busy at %v, after every TTL has expired.", e.Client, e.Time())
+			"%s finds the lock busy at %v, after every TTL has expired.", e.Client, e.RoundedAt())
 	}
 	return nil
 }
@@ -171,17 +171,17 @@ func (c *checker) onBusy(e Event) *Finding {
 	switch {
 	case own >= quorum && holding:
 		return c.violation(SelfBlocked,
-			"%s finds the lock busy at %v while holding it.", e.Client, e.Time())
+			"%s finds the lock busy at %v while holding it.", e.Client, e.RoundedAt())
 	case own >= quorum && c.leases && c.nodes > 1:
 		// A vote arrived too late to count and its rollback is in flight. Plan.Final detects any
 		// key that the rollback leaves behind.
 		return nil
 	case own >= quorum:
 		return c.violation(Stuck,
-			"%s finds the lock busy at %v, but the key is its own.", e.Client, e.Time())
+			"%s finds the lock busy at %v, but the key is its own.", e.Client, e.RoundedAt())
 	case c.nodes-len(orphanedBy) < quorum:
 		return c.violation(Stuck, "%s finds the lock busy at %v; %s crashed and its key has no TTL.",
-			e.Client, e.Time(), slices.Min(orphanedBy))
+			e.Client, e.RoundedAt(), slices.Min(orphanedBy))
 	}
 	return nil
 }
@@ -206,13 +206,13 @@ func (c *checker) checkOverlap(e Event, other string) *Finding {
 	switch {
 	case !c.leases && !c.frozen[other]:
 		return c.violation(TwoHolders,
-			"%s enters at %v while %s is in the critical section.", e.Client, e.Time(), other)
+			"%s enters at %v while %s is in the critical section.", e.Client, e.RoundedAt(), other)
 	case c.leases && theirs.leaseEnd == Forever:
 		return c.violation(TwoValidLeases,
-			"%s enters at %v, before %s's context is cancelled.", e.Client, e.Time(), other)
+			"%s enters at %v, before %s's context is cancelled.", e.Client, e.RoundedAt(), other)
 	case c.leases && theirs.leaseValid(e.At):
 		return c.violation(TwoValidLeases, "%s enters at %v while %s's lease is valid until %v.",
-			e.Client, e.Time(), other, theirs.leaseEnd.Round(time.Millisecond))
+			e.Client, e.RoundedAt(), other, theirs.leaseEnd.Round(time.Millisecond))
 	}
 	return nil
 }
@@ -243,7 +243,7 @@ func (c *checker) onLeave(e Event) {
 func (c *checker) onCommand(e Event) *Finding {
 	if e.Before != "" && e.Before != e.Client && e.After == "" {
 		return c.violation(DeletedOthers, "at %v %s deletes the key that %s has held since %v.",
-			e.Time(), e.Client, e.Before, c.keys[nodeKey{e.Node, e.Key}].since)
+			e.RoundedAt(), e.Client, e.Before, c.keys[nodeKey{e.Node, e.Key}].since)
 	}
 	if c.leases && c.acquired[e.Client] && e.Before != e.Client && !c.isLateVote(e) {
 		if f := c.checkFormerHolder(e); f != nil {
@@ -268,13 +268,13 @@ func (c *checker) checkFormerHolder(e Event) *Finding {
 	}
 	if e.Before == "" && e.After == e.Client {
 		return c.violation(Revived,
-			"%s sets its key again at %v, after losing it.", e.Client, e.Time())
+			"%s sets its key again at %v, after losing it.", e.Client, e.RoundedAt())
 	}
 	before := c.keys[nodeKey{e.Node, e.Key}]
 	extended := before.expires != Forever && (e.TTL == Forever || e.At+e.TTL > before.expires)
 	if e.Before != "" && (e.After == e.Client || extended) {
 		return c.violation(RenewedOthers, "at %v %s renews the key that %s has held since %v.",
-			e.Time(), e.Client, e.Before, before.since)
+			e.RoundedAt(), e.Client, e.Before, before.since)
 	}
 	return nil
 }
@@ -288,7 +288,7 @@ func (c *checker) updateKey(e Event) {
 	}
 	key := keyInfo{owner: e.After, since: c.keys[where].since, expires: Forever}
 	if e.Before != e.After {
-		key.since = e.Time()
+		key.since = e.RoundedAt()
 	}
 	if e.TTL != Forever {
 		key.expires = e.At + e.TTL
@@ -301,7 +301,7 @@ func (c *checker) onExpire(e Event) *Finding {
 	delete(c.keys, nodeKey{e.Node, e.Key})
 	if c.leases && c.nodes == 1 && c.sections[clientKey{e.Before, e.Key}].leaseEnd == Forever {
 		return c.violation(OutlivesKey,
-			"%s's key expires at %v, before its context is cancelled.", e.Before, e.Time())
+			"%s's key expires at %v, before its context is cancelled.", e.Before, e.RoundedAt())
 	}
 	return nil
 }
@@ -328,7 +328,7 @@ func (c *checker) onClientCrash(e Event) *Finding {
 	for _, key := range c.keys {
 		if c.leases && key.owner == e.Client && key.expires == Forever {
 			return c.violation(LeftNoTTL,
-				"%s crashes at %v, and its key will never expire.", e.Client, e.Time())
+				"%s crashes at %v, and its key will never expire.", e.Client, e.RoundedAt())
 		}
 	}
 	return nil
@@ -340,7 +340,7 @@ func (c *checker) onWrite(e Event) *Finding {
 	}
 	if c.isStale(e.Client, e.Key) {
 		return c.violation(StaleWrite, "at %v %s overwrites the newer value that %s wrote.",
-			e.Time(), e.Client, c.lastWrite[e.Key].client)
+			e.RoundedAt(), e.Client, c.lastWrite[e.Key].client)
 	}
 	c.lastWrite[e.Key] = writeInfo{e.Client, c.seq}
 	return nil

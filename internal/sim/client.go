@@ -27,7 +27,7 @@ const (
 // Client is a simulated process. It has a go-redis client for each node that it uses, and runs the
 // scenario's tasks one after another.
 type Client struct {
-	w        *World
+	world    *World
 	name     string
 	rdbs     []*redis.Client
 	conns    map[*conn]bool
@@ -44,7 +44,7 @@ type Client struct {
 // AddClient adds a client that is connected to n. Its go-redis client has the default timeouts and
 // retries, with a fixed backoff of 100 ms; opts can change them.
 func (w *World) AddClient(name string, n *Node, opts ...func(*redis.Options)) *Client {
-	c := &Client{w: w, name: name, conns: map[*conn]bool{}}
+	c := &Client{world: w, name: name, conns: map[*conn]bool{}}
 	w.mu.Lock()
 	w.clients = append(w.clients, c)
 	w.mu.Unlock()
@@ -74,13 +74,13 @@ func (c *Client) Connect(n *Node, opts ...func(*redis.Options)) redis.UniversalC
 		opt(options)
 	}
 
-	c.w.mu.Lock()
-	defer c.w.mu.Unlock()
-	if c.w.gate != nil {
+	c.world.mu.Lock()
+	defer c.world.mu.Unlock()
+	if c.world.gate != nil {
 		options.PoolSize = explorationPoolSize
 	}
 	if options.PoolSize < defaultPoolSize {
-		c.w.smallPool = true
+		c.world.smallPool = true
 		flushTimerPool()
 	}
 	rdb := redis.NewClient(options)
@@ -93,9 +93,9 @@ func (c *Client) dial(ctx context.Context, n *Node) (net.Conn, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	c.w.mu.Lock()
-	defer c.w.mu.Unlock()
-	if n.down || c.partitioned || c.w.ended {
+	c.world.mu.Lock()
+	defer c.world.mu.Unlock()
+	if n.down || c.partitioned || c.world.ended {
 		return nil, &net.OpError{Op: "dial", Net: "sim", Err: errors.New("connection refused")}
 	}
 	cn := newConn(c, n)
@@ -112,21 +112,21 @@ func (c *Client) Redis() redis.UniversalClient { return c.rdbs[0] }
 // Do runs task after the client's earlier tasks. It returns when the task has finished or is
 // blocked, for example on a timer or by a pause. A paused client starts the task when it resumes.
 func (c *Client) Do(task func()) {
-	c.Then(task)
+	c.Enqueue(task)
 	synctest.Wait()
-	if len(c.w.nodes) > 1 {
+	if len(c.world.nodes) > 1 {
 		time.Sleep(settleTime)
 		synctest.Wait()
 	}
 }
 
-// Then queues a task like Do, but does not wait. Unlike Do, it can be called from any goroutine.
-func (c *Client) Then(task func()) {
+// Enqueue queues a task like Do, but does not wait. Unlike Do, it can be called from any goroutine.
+func (c *Client) Enqueue(task func()) {
 	done := make(chan struct{})
-	c.w.mu.Lock()
+	c.world.mu.Lock()
 	previous := c.lastTask
 	c.lastTask = done
-	c.w.mu.Unlock()
+	c.world.mu.Unlock()
 	go func() {
 		defer close(done)
 		if previous != nil {
@@ -138,9 +138,9 @@ func (c *Client) Then(task func()) {
 }
 
 func (c *Client) waitForTasks() {
-	c.w.mu.Lock()
+	c.world.mu.Lock()
 	last := c.lastTask
-	c.w.mu.Unlock()
+	c.world.mu.Unlock()
 	if last != nil {
 		<-last
 	}
@@ -149,14 +149,14 @@ func (c *Client) waitForTasks() {
 // waitWhilePaused blocks while the client is paused, frozen or crashed.
 func (c *Client) waitWhilePaused() {
 	for {
-		c.w.mu.Lock()
+		c.world.mu.Lock()
 		if !c.paused {
-			c.w.mu.Unlock()
+			c.world.mu.Unlock()
 			return
 		}
 		resumed := make(chan struct{})
 		c.waiters = append(c.waiters, resumed)
-		c.w.mu.Unlock()
+		c.world.mu.Unlock()
 		<-resumed
 	}
 }

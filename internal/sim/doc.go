@@ -8,8 +8,8 @@
 //
 // [Run] creates a [World]. A scenario adds servers with [World.AddNode] and client processes with
 // [World.AddClient], runs code on a client with [Client.Do], injects faults, and advances the clock
-// with [World.At]. Give each step its own time: goroutines that wake at the same instant run in no
-// particular order.
+// with [World.AdvanceTo]. Give each step its own time: goroutines that wake at the same instant run
+// in no particular order.
 //
 // The result is a [History]. Commands, expiries and faults are recorded automatically. The
 // scenario uses [World.Record] to add what the network cannot see: when a client enters and leaves

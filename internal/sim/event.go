@@ -9,7 +9,7 @@ type Event struct {
 	Client  string        `json:"client,omitempty"`
 	Node    string        `json:"node,omitempty"`
 	Key     string        `json:"key,omitempty"`   // the Redis key, or the resource's name
-	Text    string        `json:"text"`            // the command, or a short description
+	Text    string        `json:"text"`            // a Command's name and arguments, or a description
 	Reply   string        `json:"reply,omitempty"` // the node's reply to a Command
 	Outcome Outcome       `json:"outcome,omitempty"`
 
@@ -30,8 +30,8 @@ type Event struct {
 // Forever is the TTL of a key that never expires.
 const Forever = time.Duration(-1)
 
-// Time returns At rounded to milliseconds, which hides the tiny latencies that order the nodes.
-func (e Event) Time() time.Duration { return e.At.Round(time.Millisecond) }
+// RoundedAt returns At in whole milliseconds, which hides the tiny latencies that order the nodes.
+func (e Event) RoundedAt() time.Duration { return e.At.Round(time.Millisecond) }
 
 // KeyState describes the key after the event, such as "A, TTL 30s".
 func (e Event) KeyState() string {

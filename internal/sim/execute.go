@@ -40,7 +40,7 @@ func (n *Node) receive(r *request) {
 
 // execute runs a command, records it, and returns the RESP reply.
 func (n *Node) execute(r *request) string {
-	n.w.recordExpiries()
+	n.world.recordExpiries()
 	client, key := r.client.name, r.key()
 	oldOwner := n.owners[key].client
 	oldContent := n.content(key)
@@ -52,8 +52,8 @@ func (n *Node) execute(r *request) string {
 		Client: client,
 		Node:   n.name,
 		Key:    key,
-		Text:   n.w.formatCommand(client, r.args),
-		Reply:  n.w.tokens.replace(client, formatReply(reply)),
+		Text:   n.world.formatCommand(client, r.args),
+		Reply:  n.world.tokens.replace(client, formatReply(reply)),
 		Before: oldOwner,
 		After:  n.owners[key].client,
 		TTL:    n.TTL(key),
@@ -62,7 +62,7 @@ func (n *Node) execute(r *request) string {
 	if r.loseReply {
 		e.Reply += LostSuffix
 	}
-	n.w.record(e)
+	n.world.record(e)
 	return reply
 }
 
@@ -90,10 +90,10 @@ func (n *Node) updateOwner(key, client, oldContent string) {
 	}
 	o := ownership{client: n.owners[key].client, expires: Forever}
 	if content := n.content(key); o.client == "" || content != oldContent {
-		o.client = cmp.Or(n.w.tokens.ownerOf(content), client)
+		o.client = cmp.Or(n.world.tokens.ownerOf(content), client)
 	}
 	if ttl != Forever {
-		o.expires = n.w.Now() + ttl
+		o.expires = n.world.Now() + ttl
 	}
 	n.owners[key] = o
 }
@@ -131,7 +131,7 @@ func nextExpiry(nodes ...*Node) time.Duration {
 	var next time.Duration
 	for _, n := range nodes {
 		for _, o := range n.owners {
-			if o.expires > n.w.Now() && (next == 0 || o.expires < next) {
+			if o.expires > n.world.Now() && (next == 0 || o.expires < next) {
 				next = o.expires
 			}
 		}

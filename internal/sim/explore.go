@@ -197,7 +197,7 @@ func (p Plan) run(t *testing.T, steps schedule) runResult {
 		}
 		r.next = stepNames(s.possibleSteps())
 		r.state = s.state()
-		r.finding = CheckLeases(s.w.History())
+		r.finding = CheckLeases(s.world.History())
 		if r.finding.Verdict != Safe {
 			return
 		}
@@ -206,7 +206,7 @@ func (p Plan) run(t *testing.T, steps schedule) runResult {
 		} else {
 			s.exposeLateRenewals()
 		}
-		r.finding = CheckLeases(s.w.History())
+		r.finding = CheckLeases(s.world.History())
 	})
 	return r
 }

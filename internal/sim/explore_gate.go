@@ -12,7 +12,7 @@ import (
 
 // Work represents the work in a critical section. In an exploration it blocks like a request, so
 // that other clients, expiries and renewals can come first. Otherwise it returns immediately.
-func (c *Client) Work() { c.w.waitAtGate(&request{client: c, args: []string{"work"}}) }
+func (c *Client) Work() { c.world.waitAtGate(&request{client: c, args: []string{"work"}}) }
 
 func (w *World) waitAtGate(r *request) {
 	w.mu.Lock()
@@ -42,23 +42,23 @@ func (s *scheduler) hold(r *request) {
 	if !r.isWork() && r.conn.broken() {
 		return // It fails immediately, so there is nothing to schedule.
 	}
-	r.sent = s.w.Now()
+	r.sent = s.world.Now()
 	p := &pendingRequest{request: r, proceed: make(chan struct{})}
 	s.enqueue(p)
 	select {
 	case <-p.proceed:
 	case <-s.stopped:
 	}
-	r.delay = s.w.Now() - r.sent
+	r.delay = s.world.Now() - r.sent
 	r.client.waitWhilePaused() // The client may have crashed in the meantime.
 }
 
 // enqueue makes a request selectable, unless it is a renewal beyond the plan's limit.
 func (s *scheduler) enqueue(p *pendingRequest) {
-	entered, left := countSections(s.w.History(), p.client.name)
+	entered, left := countSections(s.world.History(), p.client.name)
 	isRenewal := resp.Extends(p.args) && entered > 0
 	if isRenewal && left >= entered { // a violation even if it is never delivered
-		s.w.Record(Event{Kind: Call, Client: p.client.name, Key: p.key(), Text: SendsRenewal})
+		s.world.Record(Event{Kind: Call, Client: p.client.name, Key: p.key(), Text: SendsRenewal})
 	}
 
 	s.mu.Lock()

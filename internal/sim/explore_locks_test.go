@@ -82,7 +82,7 @@ const exhaustive = 1 << 20
 
 // run acquires the lock, works and releases it.
 func (l toyLock) run(c *Client, token string) {
-	until := c.w.Now() + ttl
+	until := c.world.Now() + ttl
 	ok, err := l.acquire(c, token)
 	e := Event{Kind: Return, Client: c.name, Key: "k", Outcome: Failed, Text: Busy}
 	switch {
@@ -91,13 +91,13 @@ func (l toyLock) run(c *Client, token string) {
 	case ok:
 		e.Outcome, e.Text = OK, "done"
 	}
-	c.w.Record(e)
+	c.world.Record(e)
 	if e.Outcome != OK {
 		return
 	}
-	c.w.Record(Event{Kind: Enter, Client: c.name, Key: "k", LeaseEnd: until})
+	c.world.Record(Event{Kind: Enter, Client: c.name, Key: "k", LeaseEnd: until})
 	c.Work()
-	c.w.Record(Event{Kind: Leave, Client: c.name, Key: "k"})
+	c.world.Record(Event{Kind: Leave, Client: c.name, Key: "k"})
 	l.release(c, token)
 }
 
@@ -254,16 +254,16 @@ func watchdogPlan(clients string, watchdog toyWatchdog) Plan {
 
 func (r toyWatchdog) run(c *Client, token string) {
 	lease, cancel := context.WithTimeout(ctx, ttl-sec)
-	c.w.AtEnd(cancel)
+	c.world.AtEnd(cancel)
 	if ok, err := setWithTTL(c, token); !ok || err != nil || lease.Err() != nil {
 		return
 	}
-	leave := sync.OnceFunc(func() { c.w.Record(Event{Kind: Leave, Client: c.name, Key: "k"}) })
+	leave := sync.OnceFunc(func() { c.world.Record(Event{Kind: Leave, Client: c.name, Key: "k"}) })
 	onDeadline := leave
 	if r.neverCancels {
 		onDeadline = func() {}
 	}
-	c.w.Record(Event{Kind: Enter, Client: c.name, Key: "k", LeaseEnd: Forever})
+	c.world.Record(Event{Kind: Enter, Client: c.name, Key: "k", LeaseEnd: Forever})
 	stopDeadline := context.AfterFunc(lease, onDeadline)
 	go func() {
 		select {
@@ -271,9 +271,9 @@ func (r toyWatchdog) run(c *Client, token string) {
 		case <-lease.Done():
 			return
 		}
-		sent := c.w.Now()
+		sent := c.world.Now()
 		reply := c.Redis().Eval(ctx, r.script, []string{"k"}, token, ttl.Milliseconds()).Val()
-		remaining := sent + ttl - sec - c.w.Now()
+		remaining := sent + ttl - sec - c.world.Now()
 		if reply != int64(1) || remaining <= 0 {
 			return
 		}

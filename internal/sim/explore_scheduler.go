@@ -12,7 +12,7 @@ import (
 // (explore_gate.go). When all clients are blocked, it performs exactly one of the possible steps
 // (explore_steps.go).
 type scheduler struct {
-	w            *World
+	world        *World
 	plan         Plan
 	budget       Budget // what is left of the plan's budget
 	processes    []Process
@@ -28,7 +28,7 @@ type scheduler struct {
 
 func newScheduler(p Plan, w *World) *scheduler {
 	s := &scheduler{
-		w:        w,
+		world:    w,
 		plan:     p,
 		budget:   p.Budget,
 		started:  map[*Client]bool{},
@@ -42,7 +42,7 @@ func newScheduler(p Plan, w *World) *scheduler {
 
 // start runs every program until it first blocks.
 func (s *scheduler) start() {
-	s.processes = s.plan.Setup(s.w)
+	s.processes = s.plan.Setup(s.world)
 	for _, p := range s.processes {
 		p.Client.Do(func() {
 			p.Run()
@@ -88,11 +88,11 @@ func (s *scheduler) signalActivity() {
 // lockAll locks the scheduler and the world.
 func (s *scheduler) lockAll() {
 	s.mu.Lock()
-	s.w.mu.Lock()
+	s.world.mu.Lock()
 }
 
 func (s *scheduler) unlockAll() {
-	s.w.mu.Unlock()
+	s.world.mu.Unlock()
 	s.mu.Unlock()
 }
 
@@ -106,21 +106,21 @@ func (s *scheduler) exposeLateRenewals() {
 
 // runFinal removes the gate, lets every key expire and calls Plan.Final.
 func (s *scheduler) runFinal() {
-	s.w.mu.Lock()
-	s.w.gate = nil
-	s.w.mu.Unlock()
+	s.world.mu.Lock()
+	s.world.gate = nil
+	s.world.mu.Unlock()
 	time.Sleep(2 * s.plan.TTL)
 	if s.plan.Final != nil {
-		s.plan.Final(s.w)
+		s.plan.Final(s.world)
 	}
 }
 
 // shutDown fails the pending requests without executing them, and returns the history.
 func (s *scheduler) shutDown() *History {
-	s.w.mu.Lock()
-	s.w.gate = nil
-	s.w.ended = true
-	s.w.mu.Unlock()
+	s.world.mu.Lock()
+	s.world.gate = nil
+	s.world.ended = true
+	s.world.mu.Unlock()
 	close(s.stopped)
-	return s.w.shutDown()
+	return s.world.shutDown()
 }

@@ -14,16 +14,16 @@ import (
 // observed determines it. Clients are interchangeable, so their descriptions are anonymized and
 // sorted. So are nodes: the state is the smallest description over all ways to number them.
 func (s *scheduler) state() string {
-	checker := newLeaseChecker(s.w.History())
+	checker := newLeaseChecker(s.world.History())
 	checker.run()
 
 	s.lockAll()
 	defer s.unlockAll()
 	var descriptions []string
-	for _, numbers := range numberings(s.w.nodes) {
+	for _, numbers := range numberings(s.world.nodes) {
 		descriptions = append(descriptions, s.describe(checker, numbers))
 	}
-	return fmt.Sprintf("%v %v\n%s", s.w.Now(), s.budget, slices.Min(descriptions))
+	return fmt.Sprintf("%v %v\n%s", s.world.Now(), s.budget, slices.Min(descriptions))
 }
 
 // numbering maps each node's name to a number, starting at 1.
@@ -53,12 +53,12 @@ func (s *scheduler) describe(checker *checker, numbers numbering) string {
 		facts := slices.Concat(
 			s.describeObserved(c, numbers),
 			s.describePending(c, numbers),
-			[]string{checker.clientState(c.name, s.w.Now())},
+			[]string{checker.clientState(c.name, s.world.Now())},
 			keysByOwner[c.name],
 		)
 		lines = append(lines, s.anonymize(c, strings.Join(facts, "; ")))
 	}
-	for _, r := range s.w.resources {
+	for _, r := range s.world.resources {
 		shared = append(shared, fmt.Sprintf("%s: %d", r.name, r.value))
 	}
 	shared = append(shared, keysByOwner[outsider]...)
@@ -72,7 +72,7 @@ func (s *scheduler) describe(checker *checker, numbers numbering) string {
 // anonymize removes a client's name from the labels of its own tokens.
 func (s *scheduler) anonymize(c *Client, text string) string {
 	pairs := []string{c.name + "'s token", "own token"}
-	for _, other := range s.w.clients {
+	for _, other := range s.world.clients {
 		if other != c { // Match these too, so that "A's token" is not found in "BA's token".
 			pairs = append(pairs, other.name+"'s token", other.name+"'s token")
 		}
@@ -103,7 +103,7 @@ func (s *scheduler) describeObserved(c *Client, numbers numbering) []string {
 		return []string{"finished"}
 	}
 	var events []Event
-	for _, e := range s.w.events {
+	for _, e := range s.world.events {
 		nodeFault := e.Kind == Fault && e.Client == "" // observable as a broken connection
 		if e.Client == c.name || nodeFault {
 			events = append(events, e)
@@ -128,7 +128,7 @@ func (s *scheduler) describePending(c *Client, numbers numbering) []string {
 			node = numbers[p.conn.node.name]
 		}
 		facts = append(facts, fmt.Sprintf("at %d: %s %s since %v",
-			node, s.w.formatCommand(c.name, p.args), p.key(), p.sent))
+			node, s.world.formatCommand(c.name, p.args), p.key(), p.sent))
 	}
 	slices.Sort(facts)
 	return facts
@@ -138,15 +138,15 @@ func (s *scheduler) describePending(c *Client, numbers numbering) []string {
 // and the nodes that are down.
 func (s *scheduler) describeNodes(numbers numbering) (byOwner map[string][]string, shared []string) {
 	byOwner = map[string][]string{}
-	nodes := slices.Clone(s.w.nodes)
+	nodes := slices.Clone(s.world.nodes)
 	slices.SortFunc(nodes, func(a, b *Node) int { return numbers[a.name] - numbers[b.name] })
 	for _, n := range nodes {
 		for _, key := range n.server.Keys() {
 			o, owned := n.owners[key]
 			if !owned {
-				o.expires = s.w.Now() + n.TTL(key)
+				o.expires = s.world.Now() + n.TTL(key)
 			}
-			value := s.w.tokens.replace(o.client, n.content(key))
+			value := s.world.tokens.replace(o.client, n.content(key))
 			fact := fmt.Sprintf("%d %s = %s until %v", numbers[n.name], key, value, o.expires)
 			if owned {
 				byOwner[o.client] = append(byOwner[o.client], fact)

@@ -70,7 +70,7 @@ func (s *scheduler) runnableClients() []*Client {
 
 func (s *scheduler) requestName(p *pendingRequest, used []string) string {
 	name := p.client.name
-	if !p.isWork() && len(s.w.nodes) > 1 {
+	if !p.isWork() && len(s.world.nodes) > 1 {
 		name += strconv.Itoa(p.nodeNumber())
 	}
 	for slices.Contains(used, name) {
@@ -86,9 +86,9 @@ func (s *scheduler) deliver(p *pendingRequest) {
 
 func (s *scheduler) clockSteps() []step {
 	var steps []step
-	expiry := nextExpiry(s.w.nodes...)
+	expiry := nextExpiry(s.world.nodes...)
 	if expiry > 0 {
-		steps = append(steps, step{"t", func() { time.Sleep(expiry - s.w.Now()) }})
+		steps = append(steps, step{"t", func() { time.Sleep(expiry - s.world.Now()) }})
 	}
 	switch {
 	case s.anySleeping():
@@ -101,7 +101,7 @@ func (s *scheduler) clockSteps() []step {
 			s.clearActivity()
 			select {
 			case <-s.activity:
-			case <-time.After(expiry - s.w.Now()): // The lock may never renew.
+			case <-time.After(expiry - s.world.Now()): // The lock may never renew.
 			}
 		}})
 	}
@@ -131,7 +131,7 @@ func (s *scheduler) anyWorking() bool {
 
 func (s *scheduler) nodeSteps() []step {
 	var outages, restarts, emptyRestarts, jumps []step
-	for _, n := range s.w.nodes {
+	for _, n := range s.world.nodes {
 		if n.down {
 			restarts = append(restarts, s.nodeStep(n, "r", n.Restart))
 		} else if s.budget.Outages > 0 {
@@ -149,7 +149,7 @@ func (s *scheduler) nodeSteps() []step {
 		if expiry := nextExpiry(n); expiry > 0 && !n.down && s.budget.ClockJumps > 0 {
 			jumps = append(jumps, s.nodeStep(n, "t", func() {
 				s.budget.ClockJumps--
-				n.JumpClock(expiry - s.w.Now())
+				n.JumpClock(expiry - s.world.Now())
 			}))
 		}
 	}

@@ -26,8 +26,8 @@ func (c *Client) LoseReply(m resp.Match, n int) { c.addRule(resp.LoseReply, m, n
 func (c *Client) DeliverLate(m resp.Match) *Late { return c.addRule(resp.DeliverLate, m, 1) }
 
 func (c *Client) addRule(f resp.Fault, m resp.Match, times int) *Late {
-	c.w.mu.Lock()
-	defer c.w.mu.Unlock()
+	c.world.mu.Lock()
+	defer c.world.mu.Unlock()
 	late := &Late{client: c}
 	c.rules = append(c.rules, resp.Rule[*Late]{Fault: f, Match: m, Times: times, Late: late})
 	return late
@@ -42,15 +42,15 @@ type Late struct {
 
 // Caught reports whether the client has sent a matching request.
 func (l *Late) Caught() bool {
-	l.client.w.mu.Lock()
-	defer l.client.w.mu.Unlock()
+	l.client.world.mu.Lock()
+	defer l.client.world.mu.Unlock()
 	return l.request != nil
 }
 
 // Deliver passes the request to its node, even if the client has timed out. It fails the test if
 // there is no such request or if it was delivered before.
 func (l *Late) Deliver() {
-	w := l.client.w
+	w := l.client.world
 	w.t.Helper()
 	w.mu.Lock()
 	if l.request == nil || l.delivered {
@@ -86,20 +86,20 @@ func (c *Client) Heal() { c.inject("reconnects", func() { c.partitioned = false 
 
 // inject records a fault and applies it while holding the world's mutex.
 func (c *Client) inject(text string, apply func()) {
-	c.w.mu.Lock()
-	defer c.w.mu.Unlock()
+	c.world.mu.Lock()
+	defer c.world.mu.Unlock()
 	c.recordFault(text)
 	apply()
 }
 
 func (c *Client) resume(text string) {
 	var waiters []chan struct{}
-	c.w.mu.Lock()
+	c.world.mu.Lock()
 	if c.paused && !c.crashed {
 		c.recordFault(text)
 		waiters = c.unpause()
 	}
-	c.w.mu.Unlock()
+	c.world.mu.Unlock()
 	for _, waiter := range waiters { // one at a time, for a deterministic order
 		close(waiter)
 		synctest.Wait()
@@ -132,5 +132,5 @@ func (c *Client) disconnect() {
 }
 
 func (c *Client) recordFault(text string) {
-	c.w.record(Event{Kind: Fault, Client: c.name, Text: text})
+	c.world.record(Event{Kind: Fault, Client: c.name, Text: text})
 }

@@ -23,7 +23,7 @@ func TestFaults(t *testing.T) {
 			a.PauseBefore(resp.Releases) // The SET does not match.
 			setNX(a, 1)
 			del(a)
-			w.At(9 * sec)
+			w.AdvanceTo(9 * sec)
 			a.Resume()
 			del(a)
 		}, `
@@ -37,7 +37,7 @@ func TestFaults(t *testing.T) {
 			a.LoseRequest(resp.Acquires, 1) // A lost request does not trigger PauseAfter.
 			a.PauseAfter(resp.Acquires)
 			setNX(a, 1)
-			w.At(9 * sec)
+			w.AdvanceTo(9 * sec)
 			a.Resume()
 		}, `
 			0s A: SET is lost
@@ -51,9 +51,9 @@ func TestFaults(t *testing.T) {
 			a.CrashAfter(resp.Acquires)
 			setNX(a, 1)
 			get(a)
-			w.At(10 * sec)
+			w.AdvanceTo(10 * sec)
 			a.Thaw() // No effect: A has crashed.
-			w.At(31 * sec)
+			w.AdvanceTo(31 * sec)
 		}, `
 			0s A: SET NX PX 30000 → OK, A, TTL 30s
 			0s A: crashes
@@ -62,7 +62,7 @@ func TestFaults(t *testing.T) {
 		{"a lost request", func(w *World, n *Node, a, b *Client) {
 			a.LoseRequest(resp.Acquires, 1)
 			setNX(a, 1)
-			w.At(sec)
+			w.AdvanceTo(sec)
 			b.LoseRequest(resp.Any, 1)
 			get(b)
 		}, `
@@ -74,7 +74,7 @@ func TestFaults(t *testing.T) {
 		{"a lost reply", func(w *World, n *Node, a, b *Client) {
 			a.LoseReply(resp.Acquires, 1)
 			setNX(a, 1)
-			w.At(sec)
+			w.AdvanceTo(sec)
 			b.LoseReply(resp.Releases, 1)
 			del(b)
 		}, `
@@ -88,12 +88,12 @@ func TestFaults(t *testing.T) {
 			require.False(w, late.Caught())
 			setNX(b, 1)
 			require.True(w, late.Caught())
-			w.At(6 * sec)
+			w.AdvanceTo(6 * sec)
 			late.Deliver()
 			get(b)
 			late = b.DeliverLate(resp.Releases)
 			del(b)
-			w.At(7 * sec)
+			w.AdvanceTo(7 * sec)
 			late.Deliver() // before B's timeout
 		}, `
 			0s B: SET is delayed
@@ -108,9 +108,9 @@ func TestFaults(t *testing.T) {
 		{"a delayed request to a crashed node", func(w *World, n *Node, a, b *Client) {
 			late := b.DeliverLate(resp.Acquires)
 			setNX(b, 1)
-			w.At(sec)
+			w.AdvanceTo(sec)
 			n.Crash()
-			w.At(2 * sec)
+			w.AdvanceTo(2 * sec)
 			late.Deliver()
 		}, `
 			0s B: SET is delayed
@@ -120,11 +120,11 @@ func TestFaults(t *testing.T) {
 		`},
 		{"frozen", func(w *World, n *Node, a, b *Client) {
 			setNX(a, 1)
-			w.At(sec)
+			w.AdvanceTo(sec)
 			a.Freeze()
-			w.At(2 * sec)
+			w.AdvanceTo(2 * sec)
 			get(a)
-			w.At(9 * sec)
+			w.AdvanceTo(9 * sec)
 			a.Thaw()
 		}, `
 			0s A: SET NX PX 30000 → OK, A, TTL 30s
@@ -136,10 +136,10 @@ func TestFaults(t *testing.T) {
 			get(a) // Open the connection.
 			n.Hang()
 			setNX(a, 1)
-			w.At(sec)
+			w.AdvanceTo(sec)
 			a.Freeze()
 			n.Resume()
-			w.At(3 * sec)
+			w.AdvanceTo(3 * sec)
 			a.Thaw()
 		}, `
 			0s A: GET → nil, free
@@ -155,7 +155,7 @@ func TestFaults(t *testing.T) {
 			a.Partition()
 			get(a)
 			get(b)
-			w.At(9 * sec)
+			w.AdvanceTo(9 * sec)
 			a.Heal()
 			get(a)
 		}, `
@@ -167,10 +167,10 @@ func TestFaults(t *testing.T) {
 			9s A: GET → nil, free
 		`},
 		{"error replies", func(w *World, n *Node, a, b *Client) {
-			n.Refuse("OOM command not allowed")
+			n.FailCommands("OOM command not allowed")
 			setNX(a, 1)
-			w.At(sec)
-			n.Accept()
+			w.AdvanceTo(sec)
+			n.Recover()
 			setNX(a, 1)
 		}, `
 			0s Redis: rejects commands: OOM command not allowed
@@ -182,11 +182,11 @@ func TestFaults(t *testing.T) {
 			get(b) // Open the connection.
 			n.Hang()
 			setNX(b, 1)
-			w.At(6 * sec)
+			w.AdvanceTo(6 * sec)
 			n.Resume() // The SET executes although B has timed out.
 			n.Hang()
 			get(b)
-			w.At(7 * sec)
+			w.AdvanceTo(7 * sec)
 			n.Restart() // The queued GET is lost.
 		}, `
 			0s B: GET → nil, free
@@ -200,16 +200,16 @@ func TestFaults(t *testing.T) {
 		`},
 		{"a node that crashes", func(w *World, n *Node, a, b *Client) {
 			setNX(a, 1)
-			w.At(sec)
+			w.AdvanceTo(sec)
 			n.Crash()
 			get(a)
-			w.At(10 * sec)
+			w.AdvanceTo(10 * sec)
 			n.Restart() // Downtime counts against the TTL.
 			get(a)
-			w.At(11 * sec)
+			w.AdvanceTo(11 * sec)
 			n.RestartEmpty()
 			get(a)
-			w.At(time.Minute)
+			w.AdvanceTo(time.Minute)
 		}, `
 			0s A: SET NX PX 30000 → OK, A, TTL 30s
 			1s Redis: goes down
@@ -222,15 +222,15 @@ func TestFaults(t *testing.T) {
 		{"a clock that jumps", func(w *World, n *Node, a, b *Client) {
 			setNX(a, 1)
 			n.Set("forever", "x", 0)
-			w.At(sec)
+			w.AdvanceTo(sec)
 			n.JumpClock(-10 * sec)
 			get(a)
-			w.At(2 * sec)
+			w.AdvanceTo(2 * sec)
 			n.JumpClock(20 * sec)
 			get(a)
-			w.At(21 * sec)
+			w.AdvanceTo(21 * sec)
 			setNX(a, 2)
-			w.At(22 * sec)
+			w.AdvanceTo(22 * sec)
 			n.JumpClock(time.Minute)
 			get(a)
 			require.Equal(w, "x", n.Value("forever"))
@@ -249,16 +249,16 @@ func TestFaults(t *testing.T) {
 		`},
 		{"external changes to a key", func(w *World, n *Node, a, b *Client) {
 			setNX(a, 1)
-			w.At(sec)
+			w.AdvanceTo(sec)
 			n.Delete("k")
 			setNX(b, 2)
-			w.At(2 * sec)
+			w.AdvanceTo(2 * sec)
 			n.Set("k", "foreign", 0)
 			get(a)
-			w.At(time.Hour) // it has no TTL
+			w.AdvanceTo(time.Hour) // it has no TTL
 			n.Set("k", tokenOf(1), sec)
 			get(a)
-			w.At(2 * time.Hour)
+			w.AdvanceTo(2 * time.Hour)
 		}, `
 			0s A: SET NX PX 30000 → OK, A, TTL 30s
 			1s Redis: removed k: free
@@ -278,7 +278,7 @@ func TestFaults(t *testing.T) {
 				})
 				require.NoError(w, err)
 			})
-			w.At(sec)
+			w.AdvanceTo(sec)
 			a.Resume()
 		}, `
 			0s A: SET → OK, A, no TTL
@@ -305,15 +305,15 @@ func TestRequestDuringFreeze(t *testing.T) {
 				o.WriteTimeout = 5 * sec
 			})
 			setNX(a, 1) // Open the connection.
-			a.Then(func() {
+			a.Enqueue(func() {
 				time.Sleep(2 * sec)
 				a.Redis().Get(ctx, "k")
 			})
-			w.At(sec)
+			w.AdvanceTo(sec)
 			a.Freeze()
-			w.At(thaw)
+			w.AdvanceTo(thaw)
 			a.Thaw()
-			w.At(time.Minute)
+			w.AdvanceTo(time.Minute)
 		})
 		require.Equal(t, arrives, strings.Contains(transcript(h), "3s A: GET"))
 	}
@@ -328,6 +328,6 @@ func TestRestartFlushesScripts(t *testing.T) {
 		a.Do(func() { require.NoError(w, script.EvalSha(ctx, a.Redis(), nil).Err()) })
 		n.Restart()
 		a.Do(func() { require.ErrorContains(w, script.EvalSha(ctx, a.Redis(), nil).Err(), "NOSCRIPT") })
-		w.At(sec)
+		w.AdvanceTo(sec)
 	})
 }

@@ -43,7 +43,7 @@ func send(c *Client, args ...any) {
 		if err != nil {
 			text = err.Error()
 		}
-		c.w.Record(Event{Kind: Return, Client: c.name, Outcome: Failed, Text: text})
+		c.world.Record(Event{Kind: Return, Client: c.name, Outcome: Failed, Text: text})
 	})
 }
 

@@ -51,13 +51,13 @@ func (c *Client) send(r *request) error {
 		if r.conn.writeTimedOut() {
 			return os.ErrDeadlineExceeded
 		}
-		c.w.mu.Lock()
+		c.world.mu.Lock()
 		c.pauseIfRule(resp.PauseBefore, "before", r)
-		c.w.mu.Unlock()
+		c.world.mu.Unlock()
 		c.waitWhilePaused()
-		c.w.waitAtGate(r)
+		c.world.waitAtGate(r)
 	}
-	if latency := c.w.latency(r.conn.node); latency > 0 {
+	if latency := c.world.latency(r.conn.node); latency > 0 {
 		time.Sleep(latency)
 	}
 	c.transmit(r)
@@ -77,9 +77,9 @@ func (w *World) latency(n *Node) time.Duration {
 
 // transmit drops, delays or delivers a request, and applies the faults that follow its execution.
 func (c *Client) transmit(r *request) {
-	c.w.mu.Lock()
-	defer c.w.mu.Unlock()
-	if r.conn.err != nil || c.w.ended {
+	c.world.mu.Lock()
+	defer c.world.mu.Unlock()
+	if r.conn.err != nil || c.world.ended {
 		return
 	}
 	if resp.IsSetup(r.args) {
@@ -113,7 +113,7 @@ func (c *Client) consumeRule(f resp.Fault, r *request) bool {
 }
 
 func (c *Client) pauseIfRule(f resp.Fault, when string, r *request) {
-	if !c.w.ended && c.consumeRule(f, r) {
+	if !c.world.ended && c.consumeRule(f, r) {
 		c.recordFault(Pauses + " " + when + " " + r.name())
 		c.paused = true
 	}

@@ -37,7 +37,7 @@ const (
 
 // Finding is a verdict and the event that decided it.
 type Finding struct {
-	Verdict Verdict
-	Event   int    // index of the violation in History.Events, or -1
-	Why     string // one sentence that describes the violation
+	Verdict    Verdict
+	EventIndex int    // index of the violation in History.Events, or -1
+	Why        string // one sentence that describes the violation
 }

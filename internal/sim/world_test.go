@@ -23,16 +23,16 @@ func TestExpiries(t *testing.T) {
 			second.Set(ctx, "k", "1", 2*sec)
 			second.Set(ctx, "i", "1", sec)
 		})
-		w.At(3*sec - time.Millisecond)
+		w.AdvanceTo(3*sec - time.Millisecond)
 		require.Equal(w, "1", n.Value("k"))
-		w.At(3*sec + time.Microsecond)
+		w.AdvanceTo(3*sec + time.Microsecond)
 		require.Empty(w, n.Value("k"))
-		w.At(time.Minute)
+		w.AdvanceTo(time.Minute)
 	})
 	var keys []string
 	for _, e := range h.Events {
 		if e.Kind == Expire {
-			keys = append(keys, e.Time().String()+" "+e.Node+" "+e.Key)
+			keys = append(keys, e.RoundedAt().String()+" "+e.Node+" "+e.Key)
 		}
 	}
 	require.Equal(t, []string{"1s O i", "2s N j", "2s O k", "3s N k"}, keys)

@@ -58,7 +58,7 @@ func (a *Actor) track(lock locks.Lock) {
 	a.held = append(a.held, lock)
 	if lease, ok := lock.(interface{ Context() context.Context }); ok {
 		context.AfterFunc(lease.Context(), func() {
-			a.Then(func() { a.onCancelled(lock, context.Cause(lease.Context())) })
+			a.Enqueue(func() { a.onCancelled(lock, context.Cause(lease.Context())) })
 		})
 	}
 	a.stage.AtEnd(func() {

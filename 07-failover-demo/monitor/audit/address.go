@@ -14,6 +14,7 @@ import (
 )
 
 // firstAddress matches up to the first comma that is not part of a URL's user or password.
+// In "redis://user:a,b@host1:6379,host2:6379", that is everything before ",host2".
 var firstAddress = regexp.MustCompile(`^\s*(\w+://[^/?#]*@)?[^,]*`)
 
 // splitAddresses splits a comma-separated list, in which a password may contain commas too.
@@ -63,13 +64,14 @@ func parseAddress(addr string) (*redis.Options, error) {
 	return &redis.Options{Addr: addr}, nil
 }
 
+// errInvalidURL replaces the parsers' own errors, which can quote the password.
 var errInvalidURL = errors.New("invalid URL, expected redis://user:password@host:6379/0; " +
 	"escape / ? # % in a password as %2F %3F %23 %25, or use REDIS_PASSWORD or -password-file")
 
 func parseURL(addr string) (*redis.Options, error) {
 	u, err := url.Parse(addr)
 	switch {
-	case err != nil || u.Fragment != "":
+	case err != nil || u.Fragment != "": // a fragment is an unescaped # in the password
 		return nil, errInvalidURL
 	case !slices.Contains([]string{"redis", "rediss", "unix"}, u.Scheme):
 		return nil, errors.New("scheme must be redis://, rediss:// (TLS) or unix://")

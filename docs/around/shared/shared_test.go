@@ -32,12 +32,12 @@ func onTenServers(t *testing.T, w *sim.World, node *sim.Node, handler func(*sim.
 	var finished atomic.Int32
 	for i := range 10 {
 		c := w.AddClient(fmt.Sprintf("server %d", i+1), node)
-		c.Then(func() {
+		c.Enqueue(func() {
 			handler(c)
 			finished.Add(1)
 		})
 	}
-	w.At(time.Minute)
+	w.AdvanceTo(time.Minute)
 	require.EqualValues(t, 10, finished.Load())
 }
 
@@ -125,12 +125,12 @@ func TestCachedWhileThePriceChanges(t *testing.T) {
 					return b.Redis().Del(ctx, priceKey).Err()
 				}
 
-				a.Then(func() {
+				a.Enqueue(func() {
 					_, err := cachedPrice(a, slowFill)
 					assert.NoError(t, err)
 				})
-				w.At(time.Second)
-				b.Then(func() {
+				w.AdvanceTo(time.Second)
+				b.Enqueue(func() {
 					if !tt.writerLocks {
 						assert.NoError(t, update(ctx))
 						return
@@ -138,7 +138,7 @@ func TestCachedWhileThePriceChanges(t *testing.T) {
 					locker := watchdog.New(b.Redis())
 					assert.NoError(t, locker.Do(ctx, priceKey, 30*time.Second, update))
 				})
-				w.At(time.Minute)
+				w.AdvanceTo(time.Minute)
 
 				got, err := cachedPrice(a, slowFill)
 				require.NoError(t, err)
@@ -179,7 +179,7 @@ func TestAccessTokenIsNotStored(t *testing.T) {
 		node.Set(refreshKey, "refresh 1", time.Hour)
 		rdb := w.AddClient("A", node).Redis()
 		refresh := func(context.Context, string) (Tokens, error) {
-			node.Refuse("OOM command not allowed when used memory > 'maxmemory'.")
+			node.FailCommands("OOM command not allowed when used memory > 'maxmemory'.")
 			return Tokens{Access: "access 2", Refresh: "refresh 2", Lasts: time.Hour}, nil
 		}
 

@@ -93,7 +93,7 @@ func (s *scheduler) move(move string) {
 			s.injectFault(c)
 		}
 	}
-	s.World.At(s.Now() + replyTime)
+	s.World.AdvanceTo(s.Now() + replyTime)
 	s.recordCommand(s.History().Events[before:])
 }
 
@@ -115,7 +115,7 @@ func (s *scheduler) recordCommand(events []sim.Event) {
 func (s *scheduler) advance(d time.Duration) {
 	s.steps++
 	s.clock += d
-	s.World.At(s.clock + time.Duration(s.steps)*stepOffset)
+	s.World.AdvanceTo(s.clock + time.Duration(s.steps)*stepOffset)
 }
 
 // step performs a client's next action.
@@ -171,7 +171,7 @@ func (s *scheduler) wait() {
 	s.waits++
 	for _, c := range s.clients {
 		if s.finishInTime && s.stateOf(c).holding {
-			s.World.At(c.tryLockAt + story.TTL - time.Second)
+			s.World.AdvanceTo(c.tryLockAt + story.TTL - time.Second)
 			c.Unlock()
 		}
 	}

@@ -24,7 +24,7 @@ func TestConcurrentUnlocksSendOneCommand(t *testing.T) {
 		for range 20 {
 			wg.Go(func() { _ = lock.Unlock(ctx) })
 		}
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		node.Resume()
 		wg.Wait()
 		require.Equal(w, 2, countCommands(w), "one TryLock and one Unlock")

@@ -44,7 +44,7 @@ func TestPanicDuringRollbackIsContained(t *testing.T) {
 		a.LoseReply(resp.Acquires, always)
 		_, err := saferelease.New(a.Redis()).TryLock(ctx, "order:1", time.Minute)
 		require.Error(w, err)
-		w.At(10 * time.Second)
+		w.AdvanceTo(10 * time.Second)
 		require.True(w, panicked)
 	})
 }

@@ -17,9 +17,9 @@ import (
 func TestLossCancelsAllHandles(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		handles := []*reentrant.Lock{f.outer, f.mustAcquire(ttl), f.mustAcquire(ttl)}
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		f.node.Delete(redisKey)
-		f.At(11 * time.Second)
+		f.AdvanceTo(11 * time.Second)
 		for _, lock := range handles {
 			requireLost(f, lock, reentrant.ErrExpired)
 			require.ErrorIs(f, lock.Extend(ctx, ttl), reentrant.ErrNotHeld)
@@ -48,10 +48,10 @@ func TestUnlockKeepsTheCauseOfALoss(t *testing.T) {
 func TestStaleHandleSparesTheOwnersNewLock(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		old := f.mustAcquire(time.Hour)
-		f.At(9 * time.Second)
+		f.AdvanceTo(9 * time.Second)
 		f.node.Delete(redisKey)
 		lock := f.mustAcquire(ttl)
-		f.At(11 * time.Second)
+		f.AdvanceTo(11 * time.Second)
 		requireLost(f, f.outer, reentrant.ErrStolen)
 		for _, stale := range []*reentrant.Lock{f.outer, old} {
 			require.ErrorIs(f, stale.Extend(ctx, ttl), reentrant.ErrNotHeld)
@@ -59,7 +59,7 @@ func TestStaleHandleSparesTheOwnersNewLock(t *testing.T) {
 		}
 		require.Equal(f, f.valueFor(lock), f.node.Value(redisKey))
 		require.Equal(f, ttl-2*time.Second, f.node.TTL(redisKey))
-		f.At(time.Minute)
+		f.AdvanceTo(time.Minute)
 		require.NoError(f, lock.Context().Err())
 		require.LessOrEqual(f, f.node.TTL(redisKey), ttl, "the stale handle's TTL has no effect")
 		require.NoError(f, lock.Unlock(ctx))
@@ -71,16 +71,16 @@ func TestStaleHandleSparesTheOwnersNewLock(t *testing.T) {
 // handle.
 func TestReentryDoesNotReviveALostHandle(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		f.At(9 * time.Second)
-		f.node.Refuse(loadingError)
-		f.At(29800 * time.Millisecond) // the deadline was 29.698s, the key expires at 30s
+		f.AdvanceTo(9 * time.Second)
+		f.node.FailCommands(loadingError)
+		f.AdvanceTo(29800 * time.Millisecond) // the deadline was 29.698s, the key expires at 30s
 		requireLost(f, f.outer)
-		f.node.Accept()
+		f.node.Recover()
 		lock := f.mustAcquire(ttl)
 		require.Equal(f, f.valueFor(f.outer, lock), f.node.Value(redisKey))
 		requireLost(f, f.outer)
 		require.NoError(f, lock.Context().Err())
-		f.At(time.Minute)
+		f.AdvanceTo(time.Minute)
 		require.NoError(f, lock.Context().Err(), "it is renewed")
 		require.NoError(f, lock.Unlock(ctx))
 		require.Equal(f, 1, f.depth())
@@ -124,10 +124,10 @@ func TestLateGrantSparesANewerLease(t *testing.T) {
 		f.client.Do(func() {
 			_, lateErr = f.locker.TryLock(f.ownerCtx, "order:2", 200*time.Millisecond)
 		})
-		f.At(250 * time.Millisecond)
+		f.AdvanceTo(250 * time.Millisecond)
 		lock, err := f.locker.TryLock(f.ownerCtx, "order:2", ttl)
 		require.NoError(f, err)
-		f.At(time.Minute)
+		f.AdvanceTo(time.Minute)
 		require.ErrorContains(f, lateErr, "after the lease")
 		require.NoError(f, lock.Context().Err())
 		require.NoError(f, lock.Unlock(ctx))

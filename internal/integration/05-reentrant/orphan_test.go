@@ -21,10 +21,10 @@ func TestInnerAcquireIsRolledBack(t *testing.T) {
 		late := f.client.DeliverLate(resp.Acquires)
 		var err error
 		f.client.Do(func() { _, err = f.locker.TryLock(f.ownerCtx, "order:1", ttl) })
-		f.At(2 * time.Second)
+		f.AdvanceTo(2 * time.Second)
 		require.ErrorContains(f, err, "may stay locked")
 		late.Deliver()
-		f.At(3 * time.Second)
+		f.AdvanceTo(3 * time.Second)
 		require.Equal(f, f.valueFor(f.outer), f.node.Value(redisKey))
 		inner := f.mustAcquire(ttl)
 		require.Equal(f, f.valueFor(f.outer, inner), f.node.Value(redisKey))
@@ -39,14 +39,14 @@ func TestOuterUnlockRemovesDelayedAcquire(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		late := f.client.DeliverLate(resp.Acquires)
 		f.client.Do(func() { _, _ = f.locker.TryLock(f.ownerCtx, "order:1", ttl) })
-		f.At(5 * time.Second) // the acquire has timed out, and the rollback found nothing
+		f.AdvanceTo(5 * time.Second) // the acquire has timed out, and the rollback found nothing
 		require.Equal(f, f.valueFor(f.outer), f.node.Value(redisKey))
 		late.Deliver()
 		require.Equal(f, 2, f.depth())
-		f.At(time.Minute)
+		f.AdvanceTo(time.Minute)
 		require.NoError(f, f.outer.Context().Err())
 		require.NoError(f, f.outer.Unlock(ctx))
-		f.At(61 * time.Second)
+		f.AdvanceTo(61 * time.Second)
 		require.Empty(f, f.node.Value(redisKey))
 	})
 }
@@ -57,12 +57,12 @@ func TestFailedAcquireIsRememberedAcrossUnlocks(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		late := f.client.DeliverLate(resp.Acquires)
 		f.client.Do(func() { _, _ = f.locker.TryLock(f.ownerCtx, "order:1", 5*time.Second) })
-		f.At(6 * time.Second)
+		f.AdvanceTo(6 * time.Second)
 		require.NoError(f, f.mustAcquire(ttl).Unlock(ctx))
-		f.At(7 * time.Second)
+		f.AdvanceTo(7 * time.Second)
 		late.Deliver()
 		require.Equal(f, 2, f.depth())
-		f.At(20*time.Second + 100*time.Millisecond)
+		f.AdvanceTo(20*time.Second + 100*time.Millisecond)
 		require.NoError(f, f.outer.Unlock(ctx))
 		require.Empty(f, f.node.Value(redisKey))
 	})
@@ -76,10 +76,10 @@ func TestNextUnlockRemovesDuplicateOfBusyAttempt(t *testing.T) {
 		first := f.client.DeliverLate(resp.Acquires)
 		err := errors.New("TryLock has not returned")
 		f.client.Do(func() { _, err = f.locker.TryLock(otherOwner, "order:1", ttl) })
-		f.At(200 * time.Millisecond)
+		f.AdvanceTo(200 * time.Millisecond)
 		f.client.Partition()
 		f.client.Heal()
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		require.ErrorIs(f, err, reentrant.ErrNotAcquired)
 		require.NoError(f, f.outer.Unlock(ctx))
 		first.Deliver()
@@ -87,7 +87,7 @@ func TestNextUnlockRemovesDuplicateOfBusyAttempt(t *testing.T) {
 		require.NoError(f, err)
 		require.Equal(f, 2, f.depth())
 		require.NoError(f, lock.Unlock(ctx))
-		f.At(2 * time.Second)
+		f.AdvanceTo(2 * time.Second)
 		require.Empty(f, f.node.Value(redisKey))
 	})
 }
@@ -102,7 +102,7 @@ func TestNextUnlockRemovesOrphan(t *testing.T) {
 		require.NotEmpty(f, f.node.Value(redisKey))
 		for range 3 {
 			lock := f.mustAcquire(ttl)
-			f.At(f.Now() + 10*time.Second)
+			f.AdvanceTo(f.Now() + 10*time.Second)
 			require.NoError(f, lock.Unlock(ctx))
 			require.Empty(f, f.node.Value(redisKey))
 		}
@@ -129,7 +129,7 @@ func TestOrphanOutlivesUnlockOnAnotherServer(t *testing.T) {
 		late := f.client.DeliverLate(resp.Acquires)
 		_, err := f.locker.TryLock(f.ownerCtx, "order:2", ttl)
 		require.Error(f, err)
-		f.At(5 * time.Second)
+		f.AdvanceTo(5 * time.Second)
 		lock, err := elsewhere.TryLock(f.ownerCtx, "order:2", ttl)
 		require.NoError(f, err)
 		require.NoError(f, lock.Unlock(ctx))
@@ -146,15 +146,15 @@ func TestOrphanOutlivesUnlockOnAnotherServer(t *testing.T) {
 // flight.
 func TestOrphanOfPendingReleaseIsRemoved(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		f.client.DeliverLate(resp.Releases) // never delivered
 		short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 		defer cancel()
 		require.Error(f, f.outer.Unlock(short))
 		lock := f.mustAcquire(ttl)
-		f.At(10 * time.Second)
+		f.AdvanceTo(10 * time.Second)
 		require.NoError(f, lock.Unlock(ctx))
-		f.At(11 * time.Second)
+		f.AdvanceTo(11 * time.Second)
 		require.Empty(f, f.node.Value(redisKey))
 	})
 }
@@ -166,7 +166,7 @@ func TestOrphanIsRememberedAcrossAnOutage(t *testing.T) {
 		heal := failReleases(f.client.LoseRequest)
 		require.Error(f, f.outer.Unlock(ctx))
 		heal()
-		f.node.Refuse(loadingError)
+		f.node.FailCommands(loadingError)
 		var wg sync.WaitGroup
 		for i := range 500 {
 			wg.Go(func() {
@@ -175,7 +175,7 @@ func TestOrphanIsRememberedAcrossAnOutage(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		f.node.Accept()
+		f.node.Recover()
 		require.NoError(f, f.mustAcquire(ttl).Unlock(ctx))
 		require.Empty(f, f.node.Value(redisKey))
 	})
@@ -193,20 +193,20 @@ func TestOwnerRemembersOnlyTheNewestOrphans(t *testing.T) {
 		for range forgotten + maxOrphans {
 			inner = append(inner, f.mustAcquire(ttl))
 		}
-		f.node.Refuse("ERR rejected")
+		f.node.FailCommands("ERR rejected")
 		for _, lock := range inner {
 			require.Error(f, lock.Unlock(ctx))
 		}
 		newest := inner[len(inner)-1]
 		require.Error(f, newest.Unlock(ctx), "a second failure must not evict another orphan")
-		f.node.Accept()
+		f.node.Recover()
 
 		require.NoError(f, f.outer.Unlock(ctx))
 		require.Equal(f, forgotten, f.depth())
 		for _, oldest := range inner[:forgotten] {
 			require.Contains(f, f.node.Value(redisKey), oldest.Token())
 		}
-		f.At(ttl + time.Second)
+		f.AdvanceTo(ttl + time.Second)
 		require.Empty(f, f.node.Value(redisKey))
 	})
 }
@@ -215,9 +215,9 @@ func TestOwnerRemembersOnlyTheNewestOrphans(t *testing.T) {
 func TestUnlockRetriedAfterSiblingRelease(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(ttl)
-		f.node.Refuse("ERR rejected")
+		f.node.FailCommands("ERR rejected")
 		require.Error(f, inner.Unlock(ctx))
-		f.node.Accept()
+		f.node.Recover()
 
 		require.NoError(f, f.mustAcquire(ttl).Unlock(ctx))
 		require.Equal(f, 1, f.depth())
@@ -229,10 +229,10 @@ func TestUnlockRetriedAfterSiblingRelease(t *testing.T) {
 func TestRejectedSiblingReleaseDoesNotHideLoss(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(ttl)
-		f.node.Refuse("ERR rejected")
+		f.node.FailCommands("ERR rejected")
 		require.Error(f, inner.Unlock(ctx))
 		require.Error(f, f.outer.Unlock(ctx))
-		f.node.Accept()
+		f.node.Recover()
 
 		f.node.Delete(redisKey)
 		require.ErrorIs(f, inner.Unlock(ctx), reentrant.ErrExpired)

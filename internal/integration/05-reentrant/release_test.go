@@ -21,7 +21,7 @@ func TestUnlockInAnyOrder(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		second := f.mustAcquire(ttl)
 		third := f.mustAcquire(ttl)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		require.NoError(f, second.Unlock(ctx))
 		require.Equal(f, f.valueFor(f.outer, third), f.node.Value(redisKey))
 		require.Equal(f, 29*time.Second, f.node.TTL(redisKey))
@@ -31,7 +31,7 @@ func TestUnlockInAnyOrder(t *testing.T) {
 		require.NoError(f, f.outer.Unlock(ctx), "the outermost before the innermost")
 		require.Equal(f, 1, f.depth())
 		require.Equal(f, 29*time.Second, f.node.TTL(redisKey))
-		f.At(time.Minute)
+		f.AdvanceTo(time.Minute)
 		require.NoError(f, third.Context().Err(), "the last handle is still renewed")
 		require.NoError(f, third.Unlock(ctx))
 		require.Empty(f, f.node.Value(redisKey))
@@ -43,7 +43,7 @@ func TestUnlockInAnyOrder(t *testing.T) {
 func TestExtraUnlockWritesNothing(t *testing.T) {
 	history := withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(ttl)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		require.NoError(f, inner.Unlock(ctx))
 		value := f.node.Value(redisKey)
 		for range 3 {
@@ -68,11 +68,11 @@ func TestReleaseOfAnUnlistedTokenChangesNothing(t *testing.T) {
 		late := f.client.DeliverLate(resp.Releases)
 		var err error
 		f.client.Do(func() { err = second.Unlock(ctx) })
-		f.At(500 * time.Millisecond)
+		f.AdvanceTo(500 * time.Millisecond)
 		f.node.Delete(redisKey)
 		lock := f.mustAcquire(ttl)
 		late.Deliver()
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		require.ErrorIs(f, err, reentrant.ErrStolen)
 		require.Equal(f, f.valueFor(lock), f.node.Value(redisKey))
 		require.Equal(f, ttl-500*time.Millisecond, f.node.TTL(redisKey))
@@ -98,7 +98,7 @@ func TestReleasedHandleIsGarbageCollected(t *testing.T) {
 			if requestRef.Value() == nil {
 				return
 			}
-			f.At(f.Now() + time.Second)
+			f.AdvanceTo(f.Now() + time.Second)
 		}
 		f.Errorf("the released inner handle is still reachable")
 	})

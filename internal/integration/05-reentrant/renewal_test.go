@@ -15,11 +15,11 @@ import (
 func TestEachHandleRenewsUntilItsUnlock(t *testing.T) {
 	history := withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(ttl)
-		f.At(21 * time.Second)
+		f.AdvanceTo(21 * time.Second)
 		require.NoError(f, inner.Unlock(ctx))
-		f.At(31 * time.Second)
+		f.AdvanceTo(31 * time.Second)
 		require.NoError(f, f.outer.Unlock(ctx))
-		f.At(2 * time.Minute)
+		f.AdvanceTo(2 * time.Minute)
 	})
 	require.Equal(t, "[10s 10s 20s 20s 30s]", fmt.Sprint(history.Times("extend", "1")))
 	require.Empty(t, history.Times("extend", "0"))
@@ -29,17 +29,17 @@ func TestEachHandleRenewsUntilItsUnlock(t *testing.T) {
 func TestDelayedExtendOfReleasedHandleIsIgnored(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(ttl)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		late := f.client.DeliverLate(resp.Extends)
 		var err error
 		f.client.Do(func() { err = inner.Extend(ctx, 10*time.Minute) })
-		f.At(1200 * time.Millisecond)
+		f.AdvanceTo(1200 * time.Millisecond)
 		require.NoError(f, inner.Unlock(ctx))
-		f.At(1400 * time.Millisecond)
+		f.AdvanceTo(1400 * time.Millisecond)
 		late.Deliver()
-		f.At(1600 * time.Millisecond)
+		f.AdvanceTo(1600 * time.Millisecond)
 		require.ErrorIs(f, err, reentrant.ErrNotHeld, "whatever the reply was")
-		f.At(15 * time.Minute)
+		f.AdvanceTo(15 * time.Minute)
 		require.LessOrEqual(f, f.node.TTL(redisKey), ttl)
 	})
 }
@@ -48,12 +48,12 @@ func TestDelayedExtendOfReleasedHandleIsIgnored(t *testing.T) {
 func TestDelayedRenewalDoesNotShortenInnerTTL(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		late := f.client.DeliverLate(resp.Extends)
-		f.At(10*time.Second + 500*time.Millisecond)
+		f.AdvanceTo(10*time.Second + 500*time.Millisecond)
 		require.True(f, late.Caught())
 		inner := f.mustAcquire(time.Hour)
 		late.Deliver()
 		require.Equal(f, time.Hour, f.node.TTL(redisKey))
-		f.At(11 * time.Second)
+		f.AdvanceTo(11 * time.Second)
 		require.Greater(f, time.Until(inner.Until()), 59*time.Minute, "the deadline stays")
 		require.LessOrEqual(f, time.Until(inner.Until()), f.node.TTL(redisKey))
 		require.NoError(f, inner.Unlock(ctx))
@@ -71,15 +71,15 @@ func TestOuterDeadlineAllowsForDelayedRenewal(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withOuterLock(t, func(f *fixture) {
 				late := f.client.DeliverLate(resp.Extends) // the renewal at 10s
-				f.At(10*time.Second + 300*time.Millisecond)
+				f.AdvanceTo(10*time.Second + 300*time.Millisecond)
 				inner := f.mustAcquire(time.Hour)
-				f.At(unlockAt)
+				f.AdvanceTo(unlockAt)
 				require.NoError(f, inner.Unlock(ctx))
 				late.Deliver()
 				require.Equal(f, ttl, f.node.TTL(redisKey))
-				f.At(unlockAt + 100*time.Millisecond)
+				f.AdvanceTo(unlockAt + 100*time.Millisecond)
 				require.LessOrEqual(f, time.Until(f.outer.Until()), f.node.TTL(redisKey))
-				f.At(2 * time.Minute)
+				f.AdvanceTo(2 * time.Minute)
 				require.NoError(f, f.outer.Context().Err(), "the outer lock is still renewed")
 			})
 		})
@@ -90,14 +90,14 @@ func TestOuterDeadlineAllowsForDelayedRenewal(t *testing.T) {
 // after the inner one is released.
 func TestOuterIsRenewedAfterLongInnerIsReleased(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		inner := f.mustAcquire(time.Hour)
 		late := f.client.DeliverLate(resp.Extends) // the renewal at 10s, which times out at 11s
-		f.At(11*time.Second + 500*time.Millisecond)
+		f.AdvanceTo(11*time.Second + 500*time.Millisecond)
 		late.Deliver()
-		f.At(12 * time.Second)
+		f.AdvanceTo(12 * time.Second)
 		require.NoError(f, inner.Unlock(ctx))
-		f.At(2 * time.Minute)
+		f.AdvanceTo(2 * time.Minute)
 		require.NoError(f, f.outer.Context().Err())
 	})
 }
@@ -106,11 +106,11 @@ func TestOuterIsRenewedAfterLongInnerIsReleased(t *testing.T) {
 func TestDelayedRenewalDoesNotShortenAPersistentKey(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		late := f.client.DeliverLate(resp.Extends) // the renewal at 10s
-		f.At(10*time.Second + 300*time.Millisecond)
+		f.AdvanceTo(10*time.Second + 300*time.Millisecond)
 		f.removeTTL()
 		inner := f.mustAcquire(time.Hour)
 		late.Deliver()
-		f.At(time.Minute)
+		f.AdvanceTo(time.Minute)
 		_, err := f.locker.TryLock(ctx, "order:1", ttl)
 		require.ErrorIs(f, err, reentrant.ErrNotAcquired)
 		require.NoError(f, inner.Context().Err())
@@ -121,11 +121,11 @@ func TestDelayedRenewalDoesNotShortenAPersistentKey(t *testing.T) {
 func TestDelayedRenewalOfOuterSparesInner(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		late := f.client.DeliverLate(resp.Extends)
-		f.At(10*time.Second + 200*time.Millisecond)
+		f.AdvanceTo(10*time.Second + 200*time.Millisecond)
 		inner := f.mustAcquire(ttl)
 		require.NoError(f, f.outer.Unlock(ctx))
 		late.Deliver()
-		f.At(time.Minute)
+		f.AdvanceTo(time.Minute)
 		require.NoError(f, inner.Context().Err())
 		require.NoError(f, inner.Unlock(ctx))
 	})

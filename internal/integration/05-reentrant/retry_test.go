@@ -51,12 +51,12 @@ func TestReleaseIsIdempotent(t *testing.T) {
 func TestRetriedInnerUnlockSucceedsAfterOuterIsLost(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(time.Hour)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		heal := failReleases(f.client.LoseReply)
 		require.Error(f, inner.Unlock(ctx))
 		heal()
 		f.client.Partition()
-		f.At(40 * time.Second)
+		f.AdvanceTo(40 * time.Second)
 		f.client.Heal()
 		require.NoError(f, inner.Unlock(ctx))
 	})
@@ -66,7 +66,7 @@ func TestRetriedInnerUnlockSucceedsAfterOuterIsLost(t *testing.T) {
 // No handle releases it, so the key remains until it expires.
 func TestDuplicateAcquireAfterReleaseBlocksForOneTTL(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		late := f.client.DeliverLate(resp.Acquires)
 		var unlockErr error
 		f.client.Do(func() {
@@ -74,17 +74,17 @@ func TestDuplicateAcquireAfterReleaseBlocksForOneTTL(t *testing.T) {
 			require.NoError(f, err)
 			unlockErr = inner.Unlock(ctx)
 		})
-		f.At(1200 * time.Millisecond)
+		f.AdvanceTo(1200 * time.Millisecond)
 		f.client.Partition() // breaks the connection, which causes a retry
 		f.client.Heal()
-		f.At(2 * time.Second)
+		f.AdvanceTo(2 * time.Second)
 		require.NoError(f, unlockErr)
 		require.Equal(f, f.valueFor(f.outer), f.node.Value(redisKey))
 		late.Deliver()
-		f.At(3 * time.Second)
+		f.AdvanceTo(3 * time.Second)
 		require.NoError(f, f.outer.Unlock(ctx))
 		require.NotEmpty(f, f.node.Value(redisKey))
-		f.At(3*time.Second + ttl)
+		f.AdvanceTo(3*time.Second + ttl)
 		require.Empty(f, f.node.Value(redisKey))
 	})
 }

@@ -16,14 +16,14 @@ import (
 func TestShorterInnerTTLKeepsOuterLease(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		until := f.outer.Until()
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		inner := f.mustAcquire(5 * time.Second)
 		require.Equal(f, 29*time.Second, f.node.TTL(redisKey))
 		require.Equal(f, until, f.outer.Until())
 		require.LessOrEqual(f, time.Until(inner.Until()), 5*time.Second)
 		require.NoError(f, inner.Extend(ctx, 2*time.Second))
 		require.GreaterOrEqual(f, f.node.TTL(redisKey), 29*time.Second)
-		f.At(time.Minute)
+		f.AdvanceTo(time.Minute)
 		require.NoError(f, f.outer.Context().Err())
 		require.NoError(f, inner.Unlock(ctx))
 	})
@@ -33,15 +33,15 @@ func TestShorterInnerTTLKeepsOuterLease(t *testing.T) {
 // while the inner lock is held.
 func TestLongerInnerTTLExtendsTheKey(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		inner := f.mustAcquire(10 * time.Minute)
 		require.Equal(f, 10*time.Minute, f.node.TTL(redisKey))
 		require.Greater(f, time.Until(inner.Until()), 9*time.Minute)
-		f.At(11 * time.Second)
+		f.AdvanceTo(11 * time.Second)
 		require.Greater(f, f.node.TTL(redisKey), 9*time.Minute, "after the renewal at 10s")
 		require.NoError(f, inner.Unlock(ctx))
 		require.Greater(f, f.node.TTL(redisKey), 9*time.Minute, "Unlock keeps the TTL")
-		f.At(15 * time.Minute)
+		f.AdvanceTo(15 * time.Minute)
 		require.NoError(f, f.outer.Context().Err())
 		require.LessOrEqual(f, f.node.TTL(redisKey), ttl, "the outer TTL applies again")
 	})
@@ -52,12 +52,12 @@ func TestLongerInnerTTLExtendsTheKey(t *testing.T) {
 func TestOuterTTLReturnsAfterInnerUnlock(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(time.Hour)
-		f.At(12 * time.Second)
+		f.AdvanceTo(12 * time.Second)
 		require.NoError(f, inner.Unlock(ctx))
-		f.At(25 * time.Second)
+		f.AdvanceTo(25 * time.Second)
 		require.LessOrEqual(f, f.node.TTL(redisKey), ttl)
 		f.node.Delete(redisKey)
-		f.At(36 * time.Second)
+		f.AdvanceTo(36 * time.Second)
 		requireLost(f, f.outer, reentrant.ErrExpired)
 	})
 }
@@ -66,11 +66,11 @@ func TestOuterTTLReturnsAfterInnerUnlock(t *testing.T) {
 func TestInnerUnlockNearMaxHoldKeepsOuterLease(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(time.Hour)
-		f.At(3580 * time.Second)
+		f.AdvanceTo(3580 * time.Second)
 		require.NoError(f, inner.Unlock(ctx))
-		f.At(3595 * time.Second)
+		f.AdvanceTo(3595 * time.Second)
 		require.NoError(f, context.Cause(f.outer.Context()))
-		f.At(3601 * time.Second)
+		f.AdvanceTo(3601 * time.Second)
 		require.ErrorContains(f, context.Cause(f.outer.Context()), "longest time allowed")
 	}, reentrant.WithMaxHold(time.Hour))
 }
@@ -85,9 +85,9 @@ func TestShortOuterSurvivesUnansweredInnerExtend(t *testing.T) {
 		require.NoError(f, outer.Extend(ctx, 900*time.Millisecond))
 		f.client.DeliverLate(resp.Extends) // never delivered
 		f.client.Do(func() { _ = inner.Extend(ctx, time.Hour) })
-		f.At(100 * time.Millisecond)
+		f.AdvanceTo(100 * time.Millisecond)
 		require.NoError(f, inner.Unlock(ctx))
-		f.At(5 * time.Second)
+		f.AdvanceTo(5 * time.Second)
 		require.NoError(f, outer.Context().Err())
 		require.NoError(f, outer.Unlock(ctx))
 	})
@@ -113,7 +113,7 @@ func TestExtendShortensOnlyTheLastHandle(t *testing.T) {
 func TestInnerUnlockKeepsOuterDeadline(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(ttl)
-		f.At(9 * time.Second)
+		f.AdvanceTo(9 * time.Second)
 		until := f.outer.Until()
 		require.NoError(f, inner.Unlock(ctx))
 		require.Equal(f, until, f.outer.Until())
@@ -125,7 +125,7 @@ func TestInnerUnlockKeepsOuterDeadline(t *testing.T) {
 func TestInnerRenewalKeepsOuterDeadline(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(time.Hour)
-		f.At(21 * time.Minute) // the renewal was a minute ago
+		f.AdvanceTo(21 * time.Minute) // the renewal was a minute ago
 		require.NoError(f, inner.Unlock(ctx))
 		require.LessOrEqual(f, time.Until(f.outer.Until()), ttl)
 	})
@@ -142,7 +142,7 @@ func TestPersistentKeyGetsATTLOnlyFromTheLastHandle(t *testing.T) {
 		require.NoError(f, inner.Unlock(ctx))
 		require.Equal(f, value, f.node.Value(redisKey))
 		require.Equal(f, sim.Forever, f.node.TTL(redisKey))
-		f.At(11 * time.Second)
+		f.AdvanceTo(11 * time.Second)
 		require.LessOrEqual(f, f.node.TTL(redisKey), ttl)
 		require.Positive(f, f.node.TTL(redisKey))
 	})
@@ -152,13 +152,13 @@ func TestPersistentKeyGetsATTLOnlyFromTheLastHandle(t *testing.T) {
 // Covers W7 in docs/faults.md.
 func TestMaxHoldIsPerHandle(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		f.At(60 * time.Second)
+		f.AdvanceTo(60 * time.Second)
 		inner := f.mustAcquire(ttl)
-		f.At(70*time.Second + time.Millisecond)
+		f.AdvanceTo(70*time.Second + time.Millisecond)
 		requireLost(f, f.outer)
 		require.ErrorContains(f, context.Cause(f.outer.Context()), "longest time allowed")
 		require.NoError(f, inner.Context().Err())
-		f.At(130*time.Second + time.Millisecond)
+		f.AdvanceTo(130*time.Second + time.Millisecond)
 		requireLost(f, inner)
 		require.Empty(f, f.node.Value(redisKey), "the key is no longer renewed")
 	}, reentrant.WithMaxHold(70*time.Second))

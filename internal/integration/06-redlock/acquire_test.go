@@ -27,12 +27,12 @@ func TestAcquireNeedsQuorum(t *testing.T) {
 			withNodes(t, n, func(f *fixture) {
 				client := f.newClient("A")
 				lock := f.mustAcquire(client)
-				f.At(time.Second)
+				f.AdvanceTo(time.Second)
 				for _, node := range f.nodes {
 					require.Equal(f, lock.Token(), node.Value(redisKey))
 				}
 				require.NoError(f, lock.Unlock(ctx))
-				f.At(2 * time.Second)
+				f.AdvanceTo(2 * time.Second)
 				f.requireNoKeys()
 
 				// A bare majority is sufficient.
@@ -41,7 +41,7 @@ func TestAcquireNeedsQuorum(t *testing.T) {
 				}
 				lock = f.mustAcquire(client)
 				require.NoError(f, lock.Unlock(ctx))
-				f.At(10 * time.Second)
+				f.AdvanceTo(10 * time.Second)
 
 				// One node fewer is not, and the error names every node that is down.
 				f.nodes[quorum-1].Crash()
@@ -53,7 +53,7 @@ func TestAcquireNeedsQuorum(t *testing.T) {
 					require.ErrorContains(f, err,
 						fmt.Sprintf("node %d: dial sim: connection refused", i+1))
 				}
-				f.At(20 * time.Second)
+				f.AdvanceTo(20 * time.Second)
 				for _, node := range f.nodes[:quorum-1] {
 					require.Empty(f, node.Value(redisKey))
 				}
@@ -83,7 +83,7 @@ func TestAcquireReportsRefusedConnections(t *testing.T) {
 				require.ErrorContains(f, err, "node 3: dial sim: connection refused")
 				require.GreaterOrEqual(f, f.Now(), tc.wantDelay)
 				require.LessOrEqual(f, f.Now(), tc.wantDelay+instant)
-				f.At(time.Minute)
+				f.AdvanceTo(time.Minute)
 				f.requireNoKeys()
 			})
 		})
@@ -121,7 +121,7 @@ func TestCancelAfterAcquireKeepsLateGrants(t *testing.T) {
 		lock, err := client.TryLock(ctx, "order:1", ttl)
 		cancel()
 		require.NoError(f, err)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		for _, n := range f.nodes {
 			require.Equal(f, lock.Token(), n.Value(redisKey))
 		}
@@ -133,14 +133,14 @@ func TestAcquireDoesNotOvertakeOwnRelease(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
 		first := f.mustAcquire(client)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		release := client.links[2].DeliverLate(resp.Releases)
 		require.NoError(f, first.Unlock(ctx))
 
 		second := f.mustAcquire(client)
-		f.At(1020 * time.Millisecond)
+		f.AdvanceTo(1020 * time.Millisecond)
 		release.Deliver()
-		f.At(2 * time.Second)
+		f.AdvanceTo(2 * time.Second)
 		for _, node := range f.nodes {
 			require.Equal(f, second.Token(), node.Value(redisKey))
 		}

@@ -18,7 +18,7 @@ func TestHungMinorityAddsNoLatency(t *testing.T) {
 		f.nodes[4].Hang()
 		lock := f.mustAcquire(client)
 		require.Less(f, f.Now(), instant)
-		f.At(45 * time.Second)
+		f.AdvanceTo(45 * time.Second)
 		require.NoError(f, lock.Context().Err())
 		require.NoError(f, lock.Extend(ctx, ttl))
 		require.NoError(f, lock.Unlock(ctx))
@@ -45,7 +45,7 @@ func TestHungMajorityTimesOut(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
 		lock := f.mustAcquire(client)
-		f.At(9 * time.Second)
+		f.AdvanceTo(9 * time.Second)
 		f.nodes[1].Hang()
 		f.nodes[2].Hang()
 		_, err := client.TryLock(ctx, "order:2", ttl)
@@ -85,7 +85,7 @@ func TestShortTTLAllowsForARoundTrip(t *testing.T) {
 			}
 			return err
 		})
-		f.At(4 * time.Millisecond)
+		f.AdvanceTo(4 * time.Millisecond)
 		for _, n := range f.nodes {
 			n.Resume()
 		}
@@ -116,7 +116,7 @@ func TestSlowNodeCatchesUp(t *testing.T) {
 			require.NoError(f, f.mustAcquire(client).Unlock(ctx))
 		}
 		lock := f.mustAcquire(client)
-		f.At(50 * time.Millisecond)
+		f.AdvanceTo(50 * time.Millisecond)
 		require.Equal(f, lock.Token(), f.nodes[2].Value(redisKey))
 	})
 }

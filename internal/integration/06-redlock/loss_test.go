@@ -23,20 +23,20 @@ func TestQuorumLossIsDetectedWithinOneInterval(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withNodes(t, 5, func(f *fixture) {
 				lock := f.mustAcquire(f.newClient("A"))
-				f.At(5 * time.Second)
+				f.AdvanceTo(5 * time.Second)
 				for _, n := range f.nodes[1:4] {
 					n.Delete(redisKey)
 					if tc.value != "" {
 						n.Set(redisKey, tc.value, 10*ttl)
 					}
 				}
-				f.At(9 * time.Second)
+				f.AdvanceTo(9 * time.Second)
 				require.NoError(f, lock.Context().Err())
-				f.At(10*time.Second + time.Millisecond)
+				f.AdvanceTo(10*time.Second + time.Millisecond)
 				require.ErrorIs(f, context.Cause(lock.Context()), redlock.ErrLockLost)
 				require.ErrorIs(f, context.Cause(lock.Context()), tc.cause)
 				require.ErrorIs(f, lock.Unlock(ctx), tc.cause)
-				f.At(11 * time.Second)
+				f.AdvanceTo(11 * time.Second)
 				require.Empty(f, f.nodes[0].Value(redisKey))
 				require.Equal(f, tc.value, f.nodes[1].Value(redisKey))
 			})
@@ -47,14 +47,14 @@ func TestQuorumLossIsDetectedWithinOneInterval(t *testing.T) {
 func TestMinorityLossKeepsLock(t *testing.T) {
 	withNodes(t, 5, func(f *fixture) {
 		lock := f.mustAcquire(f.newClient("A"))
-		f.At(5 * time.Second)
+		f.AdvanceTo(5 * time.Second)
 		f.nodes[0].Delete(redisKey)
 		f.nodes[0].Set(redisKey, thiefToken, 100*ttl)
 		f.nodes[1].Crash()
-		f.At(5 * time.Minute)
+		f.AdvanceTo(5 * time.Minute)
 		require.NoError(f, lock.Context().Err())
 		require.NoError(f, lock.Unlock(ctx))
-		f.At(6 * time.Minute)
+		f.AdvanceTo(6 * time.Minute)
 		require.Equal(f, thiefToken, f.nodes[0].Value(redisKey))
 	})
 }
@@ -65,11 +65,11 @@ func TestLosingHalfTheNodesLosesLock(t *testing.T) {
 		wantLost := lost == nodes/2
 		withNodes(t, nodes, func(f *fixture) {
 			lock := f.mustAcquire(f.newClient("A"))
-			f.At(5 * time.Second)
+			f.AdvanceTo(5 * time.Second)
 			for _, n := range f.nodes[:lost] {
 				n.Delete(redisKey)
 			}
-			f.At(10*time.Second + time.Millisecond)
+			f.AdvanceTo(10*time.Second + time.Millisecond)
 			require.Equal(f, wantLost, lock.Context().Err() != nil, "%d lost", lost)
 			if !wantLost {
 				require.NoError(f, lock.Unlock(ctx))
@@ -88,14 +88,14 @@ func TestLostVoteStopsCounting(t *testing.T) {
 			withNodes(t, 3, func(f *fixture) {
 				f.nodes[2].Hang()
 				lock := f.mustAcquire(f.newClient("A"))
-				f.At(5 * time.Second)
+				f.AdvanceTo(5 * time.Second)
 				f.nodes[0].Delete(redisKey)
 				if value != "" {
 					f.nodes[0].Set(redisKey, value, 10*ttl)
 				}
-				f.At(9 * time.Second)
+				f.AdvanceTo(9 * time.Second)
 				require.NoError(f, lock.Context().Err())
-				f.At(10*time.Second + instant)
+				f.AdvanceTo(10*time.Second + instant)
 				require.ErrorIs(f, context.Cause(lock.Context()), redlock.ErrLockLost)
 				require.NotContains(f, context.Cause(lock.Context()).Error(), "pause",
 					"the cause is the lost key")
@@ -108,11 +108,11 @@ func TestLostVoteStopsCounting(t *testing.T) {
 func TestLateReplyRevealsQuorumLoss(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		lock := f.mustAcquire(f.newClient("A"))
-		f.At(5 * time.Second)
+		f.AdvanceTo(5 * time.Second)
 		f.nodes[0].Delete(redisKey)
 		f.nodes[1].Delete(redisKey)
 		f.nodes[1].Hang()
-		f.At(10*time.Second + 100*time.Millisecond)
+		f.AdvanceTo(10*time.Second + 100*time.Millisecond)
 		require.NoError(f, lock.Context().Err())
 		f.nodes[1].Resume()
 		quiesce()
@@ -123,7 +123,7 @@ func TestLateReplyRevealsQuorumLoss(t *testing.T) {
 func TestExtendReportsQuorumLoss(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		lock := f.mustAcquire(f.newClient("A"))
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		f.nodes[0].Delete(redisKey)
 		f.nodes[1].Delete(redisKey)
 		require.ErrorIs(f, lock.Extend(ctx, ttl), redlock.ErrNotHeld)
@@ -139,11 +139,11 @@ func TestSlowRollingRestartLosesLock(t *testing.T) {
 		lock := f.mustAcquire(f.newClient("A"))
 		for i, n := range f.nodes[:3] {
 			require.NoError(f, lock.Context().Err(), "after %d nodes", i)
-			f.At(time.Duration(10*i+1) * time.Minute)
+			f.AdvanceTo(time.Duration(10*i+1) * time.Minute)
 			n.Crash()
-			f.At(time.Duration(10*i+2) * time.Minute)
+			f.AdvanceTo(time.Duration(10*i+2) * time.Minute)
 			n.Restart()
-			f.At(time.Duration(10*i+3) * time.Minute)
+			f.AdvanceTo(time.Duration(10*i+3) * time.Minute)
 		}
 		require.ErrorIs(f, lock.Unlock(ctx), redlock.ErrExpired)
 	})
@@ -154,11 +154,11 @@ func TestFastRollingRestartKeepsLock(t *testing.T) {
 	withNodes(t, 5, func(f *fixture) {
 		lock := f.mustAcquire(f.newClient("A"))
 		for i, n := range f.nodes {
-			f.At(time.Duration(4*i+1) * time.Minute)
+			f.AdvanceTo(time.Duration(4*i+1) * time.Minute)
 			n.Crash()
-			f.At(time.Duration(4*i+1)*time.Minute + 5*time.Second)
+			f.AdvanceTo(time.Duration(4*i+1)*time.Minute + 5*time.Second)
 			n.Restart()
-			f.At(time.Duration(4*i+3) * time.Minute)
+			f.AdvanceTo(time.Duration(4*i+3) * time.Minute)
 			require.NoError(f, lock.Context().Err())
 		}
 		require.NoError(f, lock.Unlock(ctx))

@@ -15,13 +15,13 @@ func TestUnlockRetriesOnlyUnconfirmedNodes(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		f.nodes[2].Set(redisKey, otherToken, ttl)
 		lock := f.mustAcquire(f.newClient("A"))
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		f.nodes[1].Hang()
 		require.NotErrorIs(f, lock.Unlock(ctx), redlock.ErrNotHeld, "the outcome is unknown")
 		require.InDelta(f, 3*time.Second, f.Now(), float64(instant))
 		require.Error(f, lock.Context().Err())
 		f.nodes[1].Resume()
-		f.At(4 * time.Second)
+		f.AdvanceTo(4 * time.Second)
 		f.nodes[0].Hang()
 		require.NoError(f, lock.Unlock(ctx))
 		require.InDelta(f, 4*time.Second, f.Now(), float64(instant))
@@ -40,7 +40,7 @@ func TestUnlockReportsMostCommonCauseOfLoss(t *testing.T) {
 	} {
 		withNodes(t, 5, func(f *fixture) {
 			lock := f.mustAcquire(f.newClient("A"))
-			f.At(time.Second)
+			f.AdvanceTo(time.Second)
 			for i, n := range f.nodes[:3] {
 				n.Delete(redisKey)
 				if i < stolen {
@@ -57,7 +57,7 @@ func TestUnlockCountsBusyNodeAsStolen(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		f.nodes[2].Set(redisKey, otherToken, ttl)
 		lock := f.mustAcquire(f.newClient("A"))
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		f.nodes[0].Set(redisKey, thiefToken, ttl)
 		require.ErrorIs(f, lock.Unlock(ctx), redlock.ErrStolen)
 	})
@@ -69,7 +69,7 @@ func TestUnlockCountsFormerlyBusyNodeAsExpired(t *testing.T) {
 			n.Set(redisKey, otherToken, 5*time.Second)
 		}
 		lock := f.mustAcquire(f.newClient("A"))
-		f.At(15 * time.Second)
+		f.AdvanceTo(15 * time.Second)
 		f.nodes[0].Delete(redisKey)
 		require.ErrorIs(f, lock.Unlock(ctx), redlock.ErrExpired)
 	})

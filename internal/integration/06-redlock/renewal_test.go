@@ -20,7 +20,7 @@ func TestRenewalToleratesSlowRequests(t *testing.T) {
 		for _, link := range client.links {
 			link.Redis().AddHook(sim.Delay(time.Second))
 		}
-		f.At(2 * time.Minute)
+		f.AdvanceTo(2 * time.Minute)
 		require.NoError(f, lock.Context().Err())
 	})
 }
@@ -40,12 +40,12 @@ func TestNodesThatMissAnExtendAreRenewedInTime(t *testing.T) {
 				}
 				lock := f.mustAcquire(client)
 				if ttls[0] < ttl {
-					f.At(time.Second) // the slow nodes miss only the second Extend
+					f.AdvanceTo(time.Second) // the slow nodes miss only the second Extend
 				}
 				for _, newTTL := range ttls {
 					require.NoError(f, lock.Extend(ctx, newTTL))
 				}
-				f.At(5 * time.Minute)
+				f.AdvanceTo(5 * time.Minute)
 				for _, n := range f.nodes {
 					require.Equal(f, lock.Token(), n.Value(redisKey))
 				}
@@ -58,9 +58,9 @@ func TestDownNodeCausesNoExtraRenewals(t *testing.T) {
 	history := withNodes(t, 3, func(f *fixture) {
 		f.nodes[2].Crash()
 		lock := f.mustAcquire(f.newClient("A"))
-		f.At(15 * time.Second) // it has missed a renewal
+		f.AdvanceTo(15 * time.Second) // it has missed a renewal
 		require.NoError(f, lock.Extend(ctx, time.Hour))
-		f.At(time.Hour)
+		f.AdvanceTo(time.Hour)
 	})
 	require.LessOrEqual(t, len(commandTimes(history, "N1", "extend")), 6)
 }
@@ -73,15 +73,15 @@ func TestRenewalUsesShorterTTLAfterFailedExtend(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withNodes(t, 3, func(f *fixture) {
 				lock := f.mustAcquire(f.newClient("A"))
-				f.At(time.Second)
+				f.AdvanceTo(time.Second)
 				for _, n := range f.nodes {
-					n.Refuse(loadingError)
+					n.FailCommands(loadingError)
 				}
 				require.Error(f, lock.Extend(ctx, wanted))
 				for _, n := range f.nodes {
-					n.Accept()
+					n.Recover()
 				}
-				f.At(time.Minute)
+				f.AdvanceTo(time.Minute)
 				require.NoError(f, lock.Context().Err())
 				for _, n := range f.nodes {
 					require.LessOrEqual(f, n.TTL(redisKey), min(wanted, ttl))
@@ -97,13 +97,13 @@ func TestRenewalIntervalFollowsInFlightShorterTTL(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
 		lock := f.mustAcquire(client)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		client.links[0].DeliverLate(resp.Extends)
 		client.links[1].DeliverLate(resp.Extends)
 		require.Error(f, lock.Extend(ctx, 6*time.Second))
-		f.At(6500 * time.Millisecond) // go-redis has timed out
+		f.AdvanceTo(6500 * time.Millisecond) // go-redis has timed out
 		require.NoError(f, lock.Extend(ctx, ttl))
-		f.At(time.Minute)
+		f.AdvanceTo(time.Minute)
 		require.NoError(f, lock.Context().Err())
 	})
 }
@@ -114,7 +114,7 @@ func TestRenewalReplyAfterQuorumCounts(t *testing.T) {
 	for name, delayN3 := range map[string]func(f *fixture, link *sim.Client){
 		"late": func(f *fixture, _ *sim.Client) {
 			f.nodes[2].Hang()
-			f.At(10*time.Second + 20*time.Millisecond) // N1 and N2 have decided
+			f.AdvanceTo(10*time.Second + 20*time.Millisecond) // N1 and N2 have decided
 			f.nodes[2].Resume()
 		},
 		"retried": func(_ *fixture, link *sim.Client) { link.LoseRequest(resp.Extends, 1) },
@@ -123,14 +123,14 @@ func TestRenewalReplyAfterQuorumCounts(t *testing.T) {
 			withNodes(t, 3, func(f *fixture) {
 				client := f.newClient("A")
 				lock := f.mustAcquire(client)
-				f.At(9 * time.Second)
+				f.AdvanceTo(9 * time.Second)
 				delayN3(f, client.links[2])
-				f.At(15 * time.Second)
+				f.AdvanceTo(15 * time.Second)
 				f.nodes[0].Delete(redisKey)
-				f.At(19 * time.Second)
+				f.AdvanceTo(19 * time.Second)
 				f.nodes[1].Hang()
 				f.nodes[2].Hang()
-				f.At(21 * time.Second)
+				f.AdvanceTo(21 * time.Second)
 				require.InDelta(f, deadlineFor(10*time.Second, ttl), f.deadline(lock),
 					float64(instant))
 			})

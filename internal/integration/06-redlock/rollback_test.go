@@ -21,9 +21,9 @@ func TestLateGrantIsReleasedAfterUnlock(t *testing.T) {
 		f.nodes[2].Hang()
 		lock := f.mustAcquire(client)
 		require.NoError(f, lock.Unlock(ctx))
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		f.nodes[2].Resume() // and executes the SET
-		f.At(2 * time.Second)
+		f.AdvanceTo(2 * time.Second)
 		f.requireNoKeys()
 	})
 }
@@ -32,16 +32,16 @@ func TestLateGrantIsReleasedAfterUnlock(t *testing.T) {
 // Covers Q4 in docs/faults.md.
 func TestLateGrantIsRolledBack(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		f.nodes[0].Set(redisKey, otherToken, ttl)
 		f.nodes[1].Set(redisKey, otherToken, ttl)
 		f.nodes[2].Hang()
 		_, err := f.newClient("A").TryLock(ctx, "order:1", ttl)
 		require.ErrorIs(f, err, redlock.ErrNotAcquired)
 		require.Less(f, f.Now()-time.Second, instant)
-		f.At(2 * time.Second)
+		f.AdvanceTo(2 * time.Second)
 		f.nodes[2].Resume()
-		f.At(3 * time.Second)
+		f.AdvanceTo(3 * time.Second)
 		require.Empty(f, f.nodes[2].Value(redisKey))
 		require.Equal(f, otherToken, f.nodes[0].Value(redisKey))
 		require.Equal(f, otherToken, f.nodes[1].Value(redisKey))
@@ -58,11 +58,11 @@ func TestGrantAfterRollbackBlocksForOneTTL(t *testing.T) {
 		late := client.links[2].DeliverLate(resp.Acquires)
 		_, err := client.TryLock(ctx, "order:1", ttl)
 		require.ErrorIs(f, err, redlock.ErrNotAcquired)
-		f.At(20 * time.Second)
+		f.AdvanceTo(20 * time.Second)
 		late.Deliver()
-		f.At(21 * time.Second)
+		f.AdvanceTo(21 * time.Second)
 		require.NotEmpty(f, f.nodes[2].Value(redisKey))
-		f.At(51 * time.Second)
+		f.AdvanceTo(51 * time.Second)
 		require.Empty(f, f.nodes[2].Value(redisKey))
 	})
 }
@@ -79,11 +79,11 @@ func TestRollbackOutlivesCallerDeadline(t *testing.T) {
 		_, err := client.TryLock(short, "order:1", ttl)
 		require.ErrorIs(f, err, context.DeadlineExceeded)
 		require.Less(f, f.Now()-20*time.Millisecond, instant)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		require.Empty(f, f.nodes[2].Value(redisKey))
 		f.nodes[0].Resume()
 		f.nodes[1].Resume()
-		f.At(2 * time.Second)
+		f.AdvanceTo(2 * time.Second)
 		f.requireNoKeys()
 	})
 }
@@ -93,8 +93,8 @@ func TestRollbackOutlivesCallerDeadline(t *testing.T) {
 func TestRollbackFinishesBeforeNextAttempt(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
-		f.nodes[1].Refuse(loadingError)
-		f.nodes[2].Refuse(loadingError)
+		f.nodes[1].FailCommands(loadingError)
+		f.nodes[2].FailCommands(loadingError)
 		late := client.links[0].DeliverLate(resp.Releases)
 		poll := startCall(func() error {
 			_, err := client.TryLock(ctx, "order:1", ttl)
@@ -103,15 +103,15 @@ func TestRollbackFinishesBeforeNextAttempt(t *testing.T) {
 		done, _ := poll()
 		require.True(f, late.Caught())
 		require.False(f, done, "TryLock has returned while its key was still there")
-		f.At(10 * time.Millisecond)
+		f.AdvanceTo(10 * time.Millisecond)
 		late.Deliver()
 		done, err := poll()
 		require.True(f, done)
 		require.ErrorContains(f, err, "LOADING")
-		f.nodes[1].Accept()
-		f.nodes[2].Accept()
+		f.nodes[1].Recover()
+		f.nodes[2].Recover()
 		lock := f.mustAcquire(client)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		for _, n := range f.nodes {
 			require.Equal(f, lock.Token(), n.Value(redisKey))
 		}
@@ -134,9 +134,9 @@ func TestRolledBackGrantDoesNotCount(t *testing.T) {
 		client.links[2].Redis().AddHook(sim.HookFunc(hook))
 		a, err := client.TryLock(ctx, "order:1", 9*time.Second)
 		require.NoError(f, err)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		client.links[0].Partition()
-		f.At(9500 * time.Millisecond) // A's key has expired on N1 and is rolled back on N3
+		f.AdvanceTo(9500 * time.Millisecond) // A's key has expired on N1 and is rolled back on N3
 		b, err := f.newClient("B").TryLock(ctx, "order:1", ttl)
 		if err == nil {
 			require.Error(f, a.Context().Err(), "mutual exclusion is violated")
@@ -156,7 +156,7 @@ func TestPanicRollsBackOtherNodes(t *testing.T) {
 		client.links[1].Redis().AddHook(sim.Delay(instant))
 		client.links[2].Redis().AddHook(sim.Delay(instant))
 		require.PanicsWithValue(f, "oops", func() { _, _ = client.TryLock(ctx, "order:1", ttl) })
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		f.requireNoKeys()
 	})
 }
@@ -169,8 +169,8 @@ func TestWaitForRollbackIsBounded(t *testing.T) {
 	} {
 		withNodes(t, 3, func(f *fixture) {
 			client := f.newClient("A")
-			f.nodes[1].Refuse(loadingError)
-			f.nodes[2].Refuse(loadingError)
+			f.nodes[1].FailCommands(loadingError)
+			f.nodes[2].FailCommands(loadingError)
 			slow := client.links[0].DeliverLate(resp.Releases)
 			waitCtx, cancel := context.WithTimeout(ctx, timeout)
 			defer cancel()
@@ -192,7 +192,7 @@ func TestFailedRollbackAddsNoLatency(t *testing.T) {
 		hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 			err := next(ctx, cmd)
 			if f.nodes[0].Value(redisKey) != "" {
-				f.nodes[0].Refuse("ERR anything")
+				f.nodes[0].FailCommands("ERR anything")
 			}
 			return err
 		}
@@ -202,7 +202,7 @@ func TestFailedRollbackAddsNoLatency(t *testing.T) {
 		_, err := client.TryLock(ctx, "order:1", ttl)
 		require.ErrorIs(f, err, redlock.ErrNotAcquired)
 		require.Less(f, f.Now(), instant)
-		f.nodes[0].Accept()
+		f.nodes[0].Recover()
 	})
 }
 
@@ -215,7 +215,7 @@ func TestRetriedAcquireIsRolledBack(t *testing.T) {
 		client.links[0].LoseRequest(resp.Acquires, 1)
 		_, err := client.TryLock(ctx, "order:1", ttl)
 		require.ErrorIs(f, err, redlock.ErrNotAcquired)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 	})
 	var released []string
 	for _, e := range history.Events {

@@ -28,7 +28,7 @@ func TestValidityCountsFromTheFirstRequest(t *testing.T) {
 			lock, err = client.TryLock(ctx, "order:1", ttl)
 			return err
 		})
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		for _, n := range f.nodes {
 			n.Resume()
 		}
@@ -54,9 +54,9 @@ func TestValidityCountsFromTheLastAttempt(t *testing.T) {
 			waiterLock, err = client.Lock(ctx, "order:1", ttl)
 			return err
 		})
-		f.At(20 * time.Second)
+		f.AdvanceTo(20 * time.Second)
 		require.NoError(f, lock.Unlock(ctx))
-		f.At(21 * time.Second)
+		f.AdvanceTo(21 * time.Second)
 		done, err := poll()
 		require.True(f, done)
 		require.NoError(f, err)
@@ -72,7 +72,7 @@ func TestExtendCountsFromItsFirstRequest(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A", redlock.WithRequestTimeout(2*time.Second))
 		lock := f.mustAcquire(client)
-		f.At(5 * time.Second)
+		f.AdvanceTo(5 * time.Second)
 		for _, n := range f.nodes {
 			n.Hang()
 		}
@@ -80,7 +80,7 @@ func TestExtendCountsFromItsFirstRequest(t *testing.T) {
 		done, _ := poll()
 		require.False(f, done)
 		require.Equal(f, deadlineFor(0, ttl), f.deadline(lock), "no node has replied yet")
-		f.At(6 * time.Second)
+		f.AdvanceTo(6 * time.Second)
 		f.nodes[0].Resume()
 		done, _ = poll()
 		require.False(f, done)
@@ -99,11 +99,11 @@ func TestInFlightShorterTTLCapsDeadline(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
 		lock := f.mustAcquire(client)
-		f.At(time.Second)
+		f.AdvanceTo(time.Second)
 		late := client.links[0].DeliverLate(resp.Extends)
 		client.links[1].DeliverLate(resp.Extends)
 		require.Error(f, lock.Extend(ctx, 20*time.Second))
-		f.At(9 * time.Second) // go-redis has timed out
+		f.AdvanceTo(9 * time.Second) // go-redis has timed out
 		require.NoError(f, lock.Extend(ctx, ttl))
 		require.Equal(f, deadlineFor(9*time.Second, 20*time.Second), f.deadline(lock))
 		late.Deliver()
@@ -114,7 +114,7 @@ func TestInFlightShorterTTLCapsDeadline(t *testing.T) {
 func TestContextIsCancelledBeforeKeysExpire(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		lock := f.mustAcquire(f.newClient("A"))
-		f.At(12 * time.Second)
+		f.AdvanceTo(12 * time.Second)
 		f.nodes[0].Hang()
 		f.nodes[2].Hang()
 		<-lock.Context().Done()
@@ -153,18 +153,18 @@ func TestDeadlineIsEnforcedDuringBlockedRenewal(t *testing.T) {
 		for _, node := range f.nodes {
 			assert.Equal(f, lock.Token(), node.Value(redisKey), "the key expired first")
 		}
-		f.At(time.Minute)
+		f.AdvanceTo(time.Minute)
 	})
 }
 
 func TestLateRenewalDoesNotReviveLease(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		lock := f.mustAcquire(f.newClient("A"))
-		f.At(5 * time.Second)
+		f.AdvanceTo(5 * time.Second)
 		for _, n := range f.nodes {
 			n.Hang()
 		}
-		f.At(deadlineFor(0, ttl) + 10*time.Millisecond) // the keys are still there
+		f.AdvanceTo(deadlineFor(0, ttl) + 10*time.Millisecond) // the keys are still there
 		require.ErrorIs(f, context.Cause(lock.Context()), redlock.ErrLockLost)
 		for _, n := range f.nodes {
 			n.Resume()

@@ -103,11 +103,11 @@ func TestCounterNeverExpires(t *testing.T) {
 		clientB.Do(func() { _, err = b.TryLock(ctx, "order:1", ttl) })
 		require.Error(w, err)
 
-		w.At(time.Minute)
+		w.AdvanceTo(time.Minute)
 		clientA.Do(func() { _, err = a.TryLock(ctx, "order:1", ttl) })
 		require.NoError(w, err)
 		clientA.Crash()
-		w.At(24 * time.Hour)
+		w.AdvanceTo(24 * time.Hour)
 		for i, n := range f.nodes {
 			require.Empty(w, n.Value(redisKey))
 			require.Equal(w, "4", n.Value(counterKey), "N%d", i+1)

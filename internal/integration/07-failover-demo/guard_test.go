@@ -70,10 +70,10 @@ func TestGuardDoesNotOrderWritesWithSameToken(t *testing.T) {
 			first = guard.Write(ctx, "stock", "99", 34)
 			second = guard.Write(ctx, "stock", "98", 34)
 		})
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		a.Partition() // breaks the connection, so the write is retried
 		a.Heal()
-		w.At(2 * time.Second)
+		w.AdvanceTo(2 * time.Second)
 		require.NoError(w, first)
 		require.NoError(w, second)
 		late.Deliver()
@@ -95,9 +95,9 @@ func TestGuardGivesUpOnHungRedis(t *testing.T) {
 		for range 20 {
 			go rdb.Get(ctx, "fill the pool")
 		}
-		w.At(500 * time.Millisecond)
+		w.AdvanceTo(500 * time.Millisecond)
 		node.Resume()
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		require.EqualValues(w, 20, rdb.PoolStats().IdleConns)
 
 		node.Hang()

@@ -28,26 +28,26 @@ func TestLostCountersMustBeRestored(t *testing.T) {
 		clientB, _ := f.newClient("B")
 		for range 3 {
 			last := nextToken()
-			w.At(w.Now() + time.Second)
+			w.AdvanceTo(w.Now() + time.Second)
 			require.True(w, clientB.Write(stock, 99, last))
 		}
 		for _, n := range f.nodes[:3] {
 			n.RestartEmpty()
 		}
-		w.At(w.Now() + time.Minute)
+		w.AdvanceTo(w.Now() + time.Minute)
 		token := nextToken()
 		require.LessOrEqual(w, token, int64(4))
 		for _, n := range f.nodes {
 			n.RestartEmpty()
 		}
-		w.At(w.Now() + time.Minute)
+		w.AdvanceTo(w.Now() + time.Minute)
 		token = nextToken()
 		require.Equal(w, int64(1), token, "tokens restart at 1")
 		require.False(w, clientB.Write(stock, 98, token), "the storage rejects the low token")
 		for _, n := range f.nodes[:3] {
 			n.Set(counterKey, "3", noTTL) // the largest token that the resource has seen
 		}
-		w.At(w.Now() + time.Minute)
+		w.AdvanceTo(w.Now() + time.Minute)
 		require.True(w, clientB.Write(stock, 98, nextToken()), "the counters are restored")
 	})
 }
@@ -64,11 +64,11 @@ func TestEmptyRestartDuplicatesToken(t *testing.T) {
 		f.nodes[4].Crash()
 		lockA, err := a.TryLock(ctx, "order:1", ttl) // on N1, N2 and N3
 		require.NoError(w, err)
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		f.nodes[2].RestartEmpty()
 		f.nodes[3].Restart()
 		f.nodes[4].Restart()
-		w.At(2 * time.Second)
+		w.AdvanceTo(2 * time.Second)
 		lockB, err := b.TryLock(ctx, "order:1", ttl) // on N3, N4 and N5
 		require.NoError(w, err)
 		require.NoError(w, lockA.Context().Err(), "both hold the lock")
@@ -94,7 +94,7 @@ func TestLostCountersReissueOldToken(t *testing.T) {
 		for _, n := range f.nodes {
 			n.RestartEmpty()
 		}
-		w.At(time.Minute)
+		w.AdvanceTo(time.Minute)
 		lock, err := b.TryLock(ctx, "order:1", ttl)
 		require.NoError(w, err)
 		require.Equal(w, old.Fence(), lock.Fence())
@@ -121,9 +121,9 @@ func TestOvertakenHolderHasStaleToken(t *testing.T) {
 		clientA.Do(func() { lockA, err = a.TryLock(ctx, "order:1", ttl) }) // on N1, N2 and N3
 		f.nodes[0].Hang()
 		f.nodes[1].Hang()
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		clientA.Resume() // only N3 confirms the token
-		w.At(2 * time.Second)
+		w.AdvanceTo(2 * time.Second)
 		require.Nil(w, lockA)
 		f.nodes[2].JumpClock(time.Minute)
 		f.nodes[3].Restart()
@@ -132,10 +132,10 @@ func TestOvertakenHolderHasStaleToken(t *testing.T) {
 		require.NoError(w, errB)
 		require.True(w, clientB.Write(stock, 99, lockB.Fence()))
 		require.NoError(w, lockB.Unlock(ctx))
-		w.At(3 * time.Second)
+		w.AdvanceTo(3 * time.Second)
 		f.nodes[0].Resume()
 		f.nodes[1].Resume()
-		w.At(4 * time.Second)
+		w.AdvanceTo(4 * time.Second)
 		require.NoError(w, err)
 		require.Less(w, lockA.Fence(), lockB.Fence())
 		require.False(w, clientA.Write(stock, 98, lockA.Fence()),

@@ -79,12 +79,14 @@ func TestModelRefutesFlawedVariants(t *testing.T) {
 	for name, v := range map[string]variant{
 		"unconditional write-back":       {quorum: 3, noOwnerCheck: true, noCounterCheck: true},
 		"write-back without owner check": {quorum: 3, noOwnerCheck: true},
-		"write-back by plain maximum":    {quorum: 3, noCounterCheck: true},
+		"write-back by plain maximum":    {quorum: 3, noCounterCheck: true, keepsMaximum: true},
 		"no write-back":                  {quorum: 3, noWriteBack: true},
 		"nodes confirm without a grant":  {quorum: 3, anyNodeConfirms: true},
 		"late grants skip the settle":    {quorum: 3, lateGrantsConfirm: true},
-		"first counter, unchecked":       {quorum: 3, firstCounter: true, noCounterCheck: true},
-		"a quorum one short":             {quorum: 2},
+		"first counter, unchecked": {
+			quorum: 3, firstCounter: true, noCounterCheck: true, keepsMaximum: true,
+		},
+		"a quorum one short": {quorum: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			result := sim.Once(t, func() outcome { return searchModel(v, 5_000_000) })

@@ -6,10 +6,15 @@ import (
 	"slices"
 )
 
-// This file models the two-round fencing protocol without clocks or connections, so that many
-// schedules can be searched quickly. Requests can be delayed, lost or duplicated, keys can expire
-// at any step, and clients can stop at any step. Counters are never lost. The tests that use the
-// model are in model_search_test.go.
+// This file models the protocol of 07-failover-demo/fence.go without clocks or connections, so that
+// many schedules can be searched quickly. The tests that use it are in model_search_test.go.
+//
+// In the first round, each node that grants the lock increments its counter and returns it. The
+// client takes the highest counter of a quorum as its fencing token. In the second round, called
+// settle, it stores that token on the nodes, and holds the lock once a quorum has confirmed it.
+//
+// Requests arrive in any order or never, and an acquire can arrive twice. Keys can expire and
+// clients can give up at any step. Counters are never lost.
 
 const (
 	modelNodes   = 5
@@ -25,10 +30,11 @@ type variant struct {
 	noOwnerCheck      bool // settle ignores who holds the key
 	noCounterCheck    bool // settle ignores a higher counter
 	noWriteBack       bool // settle does not store the token
+	keepsMaximum      bool // settle stores the token only if it exceeds the counter
 	anyNodeConfirms   bool // nodes that granted nothing count towards the quorum
 	lateGrantsConfirm bool // grants after the token was chosen count without a settle
 	firstCounter      bool // the token is the first counter received, not the highest
-	quorum            int
+	quorum            int  // less than 3 of the 5 nodes is a flaw
 }
 
 // grant models the acquire script. It returns the counter, or 0 if the lock is busy.
@@ -52,8 +58,8 @@ func (n *modelNode) settle(v variant, id, token int) bool {
 		return false
 	}
 	switch {
-	case v.noCounterCheck && !v.noOwnerCheck:
-		n.counter = max(n.counter, token) // write-back by plain maximum
+	case v.keepsMaximum:
+		n.counter = max(n.counter, token)
 	case !v.noWriteBack:
 		n.counter = token
 	}
@@ -111,12 +117,12 @@ type model struct {
 func (m *model) run() {
 	for m.step = 1; m.step < modelSteps; m.step++ {
 		switch roll := m.random.IntN(20); {
-		case roll < 2:
+		case roll < 2: // 10%
 			m.expire(m.random.IntN(modelNodes))
-		case roll < 5:
+		case roll < 5: // 15%
 			m.act(m.random.IntN(modelClients))
 		case len(m.network) > 0:
-			m.deliver(m.receive(m.random.IntN(len(m.network))))
+			m.deliver(m.takeMessage(m.random.IntN(len(m.network))))
 		}
 		if m.violated {
 			return
@@ -142,7 +148,7 @@ func (m *model) act(client int) {
 	case a.acquiredAt > 0 || m.oneIn(4): // a client that is still waiting may give up
 		a.finished = true
 		m.broadcast(message{script: "release", attempt: a, copies: 1})
-		m.logf("%s releases or rolls back", a)
+		m.logf("%s releases its keys", a)
 	}
 }
 
@@ -199,8 +205,8 @@ func (m *model) broadcast(msg message) {
 	}
 }
 
-// receive takes one copy of the ith message out of the network.
-func (m *model) receive(i int) message {
+// takeMessage takes one copy of the ith message out of the network.
+func (m *model) takeMessage(i int) message {
 	m.network[i].copies--
 	msg := m.network[i]
 	if msg.copies == 0 {
@@ -238,11 +244,12 @@ func (m *model) deliverAcquire(a *attempt, node int) {
 }
 
 func (m *model) deliverSettle(a *attempt, node, token int) {
-	confirms := m.anyNodeConfirms
-	if hasGranted := a.counters[node] != 0; hasGranted {
-		confirms = m.nodes[node].settle(m.variant, a.id, token)
+	// The client sends settle only to nodes that have granted the lock.
+	hasGranted := a.counters[node] != 0
+	if !hasGranted && !m.anyNodeConfirms {
+		return
 	}
-	if !confirms {
+	if hasGranted && !m.nodes[node].settle(m.variant, a.id, token) {
 		return
 	}
 	m.logf("%s: settle at N%d → 1", a, node+1)

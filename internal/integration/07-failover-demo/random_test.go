@@ -97,7 +97,7 @@ func runRandomSchedule(t *testing.T, seed uint64) (acquired, failed int) {
 				faults[random.IntN(len(faults))](a, n)
 			}
 			for _, i := range random.Perm(3)[:1+random.IntN(2)] {
-				actors[i].client.Then(func() { attempt(actors[i]) })
+				actors[i].client.Enqueue(func() { attempt(actors[i]) })
 				time.Sleep(time.Duration(random.IntN(3000)) * time.Microsecond)
 			}
 			time.Sleep(time.Duration(random.IntN(20)) * time.Second)

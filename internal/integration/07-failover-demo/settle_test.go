@@ -39,7 +39,7 @@ func TestTokenIsWrittenBack(t *testing.T) {
 				for _, n := range down {
 					n.Restart()
 				}
-				w.At(w.Now() + time.Minute)
+				w.AdvanceTo(w.Now() + time.Minute)
 				return lock.Fence()
 			}
 			require.Equal(w, int64(5), acquireWithout(a, f.nodes[3:]))
@@ -95,7 +95,7 @@ func overlapAtN3(w *sim.World) *overlap {
 // only now, with counter 6, which becomes A's token.
 func (s *overlap) resumeA() {
 	s.clientA.Resume()
-	s.At(s.Now() + time.Minute)
+	s.AdvanceTo(s.Now() + time.Minute)
 	require.NoError(s, s.errA)
 	require.NotEqual(s, s.tokenB, s.tokenA, "duplicate fencing token")
 	require.Equal(s, int64(6), s.tokenA)
@@ -136,7 +136,7 @@ func TestSettleFailsAfterAnotherAcquisition(t *testing.T) {
 		fence := lock.Fence()
 		require.NoError(w, lock.Unlock(ctx))
 		clientA.Resume()
-		w.At(time.Minute)
+		w.AdvanceTo(time.Minute)
 		require.Error(w, err, "A's grants are gone")
 		lock, errB = b.TryLock(ctx, "order:1", ttl)
 		require.NoError(w, errB)
@@ -180,7 +180,7 @@ func TestSettleReachesLateGrantAfterCancel(t *testing.T) {
 		lock, err := a.TryLock(waitCtx, "order:1", ttl)
 		cancel()
 		require.NoError(w, err)
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		require.Equal(w, "5", f.nodes[4].Value(counterKey))
 		require.NoError(w, lock.Unlock(ctx))
 	})

@@ -57,7 +57,7 @@ func TestRenewalKeepsTheToken(t *testing.T) {
 		require.NoError(w, err)
 		fence := lock.Fence()
 		require.NoError(w, lock.Extend(ctx, time.Minute))
-		w.At(5 * time.Minute)
+		w.AdvanceTo(5 * time.Minute)
 		require.NoError(w, lock.Context().Err())
 		require.Equal(w, fence, lock.Fence())
 		require.NoError(w, lock.Unlock(ctx))

@@ -79,7 +79,7 @@ func (f fixture) startPod(t *testing.T, names []string, unlocks bool) *os.Proces
 	}
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(),
-		"POD_LOCK="+f.chapter.Number(),
+		podChapterEnv+"="+f.chapter.Number(),
 		"POD_NODES="+strings.Join(addrs, ","),
 		"POD_KEYS="+strings.Join(names, ","),
 		"POD_UNLOCKS="+strconv.FormatBool(unlocks),
@@ -103,7 +103,7 @@ func runPod() error {
 	for addr := range strings.SplitSeq(os.Getenv("POD_NODES"), ",") {
 		nodes = append(nodes, redis.NewClient(&redis.Options{Addr: addr}))
 	}
-	ch, _ := locks.ByNumber(os.Getenv("POD_LOCK"))
+	ch, _ := locks.ByNumber(os.Getenv(podChapterEnv))
 	locker := ch.New(locks.Options{RequestTimeout: time.Second}, nodes...)
 	for name := range strings.SplitSeq(os.Getenv("POD_KEYS"), ",") {
 		lock, err := locker.Lock(context.Background(), name, ttl)

@@ -1,8 +1,8 @@
-// Package recovery_test measures how planned outages affect many holders and waiters on real
-// servers. With -v it prints the measured delays.
+// Package recovery_test measures how deployments, failovers and restarts delay many holders and
+// waiters on real servers. With -v it prints the measured delays.
 //
-// By default it runs locks 04 and 06 with 20 holders. With REDISLOCK_LONG=1 it runs locks 03 to
-// 07, with 200 holders in the outages that must not lose a lock.
+// By default it runs the locks of chapters 04 and 06 with 20 holders. With REDISLOCK_LONG=1 it runs
+// those of chapters 03 to 07, with 200 holders in the planned failover and the restart with data.
 package recovery_test
 
 import (
@@ -11,9 +11,13 @@ import (
 	"testing"
 )
 
-// TestStoppedPodBlocksWaitersUnlessItUnlocks runs this test binary again, as the pod.
+// podChapterEnv is set for the child process that plays an application's pod in deployment_test.go.
+// Its value is the number of the chapter whose lock the pod uses.
+const podChapterEnv = "POD_LOCK"
+
+// TestMain runs the tests, or the pod if this binary was started as one.
 func TestMain(m *testing.M) {
-	if os.Getenv("POD_LOCK") == "" {
+	if os.Getenv(podChapterEnv) == "" {
 		os.Exit(m.Run())
 	}
 	if err := runPod(); err != nil {

@@ -25,7 +25,7 @@ func (r row) clientLabel() string {
 	case sim.Command:
 		return r.commandLabel() + " → " + r.replyLabel()
 	case sim.Enter:
-		if r.quorum {
+		if r.multiNode {
 			return strings.TrimSpace("quorum: enters " + r.Text)
 		}
 		return strings.TrimSpace("enters " + r.Text)
@@ -35,7 +35,7 @@ func (r row) clientLabel() string {
 		}
 		return strings.TrimSpace("leaves " + r.Text)
 	case sim.Return:
-		if r.quorum && r.Text == sim.Busy {
+		if r.multiNode && r.Text == sim.Busy {
 			return "← no quorum: busy"
 		}
 		return "← " + r.Text
@@ -76,7 +76,7 @@ func (r row) acquireReply(reply string) string {
 	if r.isRemainingTTL(reply) {
 		return sim.Busy
 	}
-	if !r.quorum {
+	if !r.multiNode {
 		return reply
 	}
 	votes := "1 vote"

@@ -32,7 +32,7 @@ func TestCommandLabel(t *testing.T) {
 }
 
 func TestVoteShowsTheFencingCounter(t *testing.T) {
-	r := row{Event: command("A", "acquire", "[7]", "", "A"), nodes: []string{"N1"}, quorum: true}
+	r := row{Event: command("A", "acquire", "[7]", "", "A"), nodes: []string{"N1"}, multiNode: true}
 	assert.Equal(t, "EVAL acquire → 1 vote, counter 7", r.clientLabel())
 }
 

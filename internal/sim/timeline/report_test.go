@@ -22,7 +22,7 @@ func TestRunPrintsTheTimelineOfAFailure(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			if os.Getenv("TIMELINE_SUBPROCESS") != "" {
 				Run(t, func(w *sim.World) {
-					w.At(time.Second)
+					w.AdvanceTo(time.Second)
 					w.AddClient("A", w.AddNode("Redis")).Redis().Get(w.T().Context(), key)
 					fail(t, w)
 				})

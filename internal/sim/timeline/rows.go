@@ -12,27 +12,28 @@ import (
 type row struct {
 	sim.Event
 	nodes     []string // every node on which the event happened
-	quorum    bool     // the event's key is locked on several nodes
+	multiNode bool     // clients acquire the event's key on several nodes, as in Redlock
 	violation bool
 	enters    bool // the client enters the critical section as a result of this command
-	hidden    bool // the row changes the client's marker but is not printed
+	hidden    bool // the row is not printed, but still ends the client's ┃
 }
 
 // repetition is the Kind of a row that replaces repeated commands.
 const repetition sim.Kind = "repetition"
 
-// rows condenses a history. It never drops the violation.
+// rows condenses a history, so that a timeline fits on a screen. It never drops the event at which
+// the checker found a violation.
 func rows(h *sim.History, f sim.Finding) []row {
 	var result []row
-	quorum := quorumKeys(h)
+	multiNode := multiNodeKeys(h)
 	merged := make([]bool, len(h.Events))
 	for i, e := range h.Events {
-		violation := i == f.Event
+		violation := i == f.EventIndex
 		if merged[i] || (!violation && isRedundant(h.Events[i:])) {
 			continue
 		}
 		if len(result) > 0 {
-			if last := &result[len(result)-1]; last.implies(e, h.Nodes) {
+			if last := &result[len(result)-1]; last.absorbs(e, h.Nodes) {
 				last.violation = last.violation || violation
 				last.enters = last.enters || e.Kind == sim.Enter
 				continue
@@ -41,7 +42,7 @@ func rows(h *sim.History, f sim.Finding) []row {
 		r := row{
 			Event:     e,
 			nodes:     []string{e.Node},
-			quorum:    quorum[e.Key],
+			multiNode: multiNode[e.Key],
 			violation: violation,
 			hidden:    !violation && leavesAndReleases(h.Events[i:]),
 		}
@@ -51,15 +52,15 @@ func rows(h *sim.History, f sim.Finding) []row {
 			}
 			merged[j] = true
 			r.nodes = append(r.nodes, h.Events[j].Node)
-			r.violation = r.violation || j == f.Event
+			r.violation = r.violation || j == f.EventIndex
 		}
 		result = append(result, r)
 	}
 	return collapseRepetitions(result)
 }
 
-// quorumKeys returns the keys that one client tries to acquire on more than one node.
-func quorumKeys(h *sim.History) map[string]bool {
+// multiNodeKeys returns the keys that one client tries to acquire on more than one node.
+func multiNodeKeys(h *sim.History) map[string]bool {
 	type attempt struct{ client, key string }
 	lastNode := map[attempt]string{}
 	keys := map[string]bool{}
@@ -77,7 +78,8 @@ func quorumKeys(h *sim.History) map[string]bool {
 }
 
 // isRedundant reports whether the first event adds nothing to what follows it: a successful
-// return, or a call whose effect is visible immediately.
+// return, or a call such as TryLock whose effect is visible immediately. A renewal after Unlock is
+// kept, because that call is itself the bug.
 func isRedundant(events []sim.Event) bool {
 	e := events[0]
 	if e.Kind == sim.Return {
@@ -94,19 +96,23 @@ func isRedundant(events []sim.Event) bool {
 		strings.HasPrefix(next.Text, sim.Pauses)
 }
 
-// implies reports whether r is a script's unanimous reply that makes the next event obvious.
-func (r row) implies(next sim.Event, allNodes []string) bool {
+// absorbs reports whether the next event needs no row of its own, because r shows a script's reply
+// from every node and that says the same. For example, "EVAL acquire → busy" absorbs the return of
+// a TryLock that reports a busy lock.
+func (r row) absorbs(next sim.Event, allNodes []string) bool {
 	_, isScript := scriptNames[r.Text]
 	if !isScript || !sameClientAndTime(r.Event, next) || !slices.Equal(r.nodes, allNodes) {
 		return false
 	}
 	switch next.Kind {
 	case sim.Enter:
-		return !r.enters && !r.quorum // Collecting votes and entering are separate steps.
+		return !r.enters && !r.multiNode // Collecting votes and entering are separate steps.
 	case sim.Return:
+		// StillBusy adds that the lock is stuck, which the reply does not show.
 		return next.Outcome == sim.Failed && next.Text != sim.StillBusy
 	case sim.Command:
-		return next.Text == "settle" && next.Reply == "1" // The counters agree already.
+		// Chapter 07's second round, which stores the fencing token, matters only if it fails.
+		return next.Text == "settle" && next.Reply == "1"
 	}
 	return false
 }
@@ -130,7 +136,7 @@ func copiesOnOtherNodes(events []sim.Event, i int) []int {
 		return nil
 	}
 	var copies []int
-	for j := i + 1; j < len(events) && events[j].Time() == e.Time(); j++ {
+	for j := i + 1; j < len(events) && events[j].RoundedAt() == e.RoundedAt(); j++ {
 		if events[j].Node != e.Node && sameContent(e, events[j]) {
 			copies = append(copies, j)
 		}
@@ -169,7 +175,7 @@ func groupByTime(all []row) [][]row {
 	var groups [][]row
 	for len(all) > 0 {
 		n := 1
-		for n < len(all) && all[n].Time() == all[0].Time() {
+		for n < len(all) && all[n].RoundedAt() == all[0].RoundedAt() {
 			n++
 		}
 		groups = append(groups, all[:n])
@@ -188,4 +194,6 @@ func sameContent(a, b sim.Event) bool {
 		a.KeyState() == b.KeyState()
 }
 
-func sameClientAndTime(a, b sim.Event) bool { return a.Client == b.Client && a.Time() == b.Time() }
+func sameClientAndTime(a, b sim.Event) bool {
+	return a.Client == b.Client && a.RoundedAt() == b.RoundedAt()
+}

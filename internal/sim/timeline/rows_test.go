@@ -65,6 +65,6 @@ func TestRepeatedCommandsAreCollapsed(t *testing.T) {
 	h := history("A", at(10, renew), at(20, renew), at(30, renew))
 	assert.Regexp(t, `10s  EVAL renew → 1 .*\n +30s  \(2 more times\)\n`, render(h))
 
-	_, violation := Table(h, sim.Finding{Verdict: sim.RenewsLate, Event: 2})
+	_, violation := Table(h, sim.Finding{Verdict: sim.RenewsLate, EventIndex: 2})
 	assert.Equal(t, 2, violation, "a violation keeps its own row")
 }

@@ -64,7 +64,7 @@ func TestTable(t *testing.T) {
 	assert.Equal(t, []string{"0s", "SET NX PX 30000 → OK", "", "A, TTL 30s"}, cells[0])
 	assert.Equal(t, []string{"", "DEL → 1", "┃", "free"}, cells[violation])
 
-	_, violation = Table(h, sim.Finding{Verdict: sim.Safe, Event: -1})
+	_, violation = Table(h, sim.Finding{Verdict: sim.Safe, EventIndex: -1})
 	assert.Equal(t, -1, violation)
 }
 
@@ -101,7 +101,7 @@ func TestAnyHistoryFitsATerminal(t *testing.T) {
 	for clients := range maxClients + 1 {
 		h := historyFilledWith(long, clients)
 		for violation := -1; violation < len(h.Events); violation += 1 + clients {
-			f := sim.Finding{Verdict: sim.TwoHolders, Event: violation, Why: long}
+			f := sim.Finding{Verdict: sim.TwoHolders, EventIndex: violation, Why: long}
 			text := Render(h, f, term.NoColour)
 			require.True(t, utf8.ValidString(text))
 			require.Equal(t, violation >= 0, strings.Contains(text, "\n>>"))

@@ -34,7 +34,7 @@ type raceChart struct {
 func drawRace(r sim.Record, t theme) string {
 	c := &raceChart{theme: t, clients: r.History.Clients, events: r.History.Events, culprit: -1}
 	if r.Finding.Verdict != sim.Safe {
-		c.culprit = r.Finding.Event
+		c.culprit = r.Finding.EventIndex
 	}
 	for _, e := range c.events {
 		c.times = append(c.times, e.At.Round(time.Millisecond))

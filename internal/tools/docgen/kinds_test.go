@@ -15,7 +15,7 @@ import (
 // newTestGenerator returns a generator whose scenarios have already run.
 func newTestGenerator(t *testing.T, files gosource.Files) *generator {
 	result := func(test, lock string, verdict sim.Verdict) sim.Record {
-		finding := sim.Finding{Verdict: verdict, Event: -1, Why: test + " with " + lock}
+		finding := sim.Finding{Verdict: verdict, EventIndex: -1, Why: test + " with " + lock}
 		return sim.Record{Test: test, Lock: lock, Finding: finding, History: &sim.History{}}
 	}
 	g := newGenerator(repotest.New(t, files))

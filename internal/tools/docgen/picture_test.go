@@ -16,7 +16,7 @@ import (
 
 func TestRaceChartHighlightsTheViolation(t *testing.T) {
 	r := sim.Record{
-		Finding: sim.Finding{Verdict: sim.DeletedOthers, Event: 2},
+		Finding: sim.Finding{Verdict: sim.DeletedOthers, EventIndex: 2},
 		History: &sim.History{Clients: []string{"A", "B"}, Events: []sim.Event{
 			{Kind: sim.Command, Client: "A", Text: "SET NX", After: "A"},
 			{Kind: sim.Enter, Client: "A"},

@@ -18,21 +18,22 @@ import (
 )
 
 // startProgram starts a holder in its own process group, as a shell does, and returns once it has
-// acquired the lock.
-func startProgram(t *testing.T, path string) (group int, serverAddr string) {
+// acquired the lock. It takes the server's address from the command that the holder prints for a
+// second terminal. The server stops 3 s after its last client has gone.
+func startProgram(t *testing.T, pathEnv string) (group int, serverAddr string) {
 	t.Helper()
 	self, err := os.Executable()
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, self, "-chapter=03", "-ttl=3s", "-idle=3s")
-	cmd.Env = append(os.Environ(), runMainEnv+"=1", "PATH="+path)
+	cmd.Env = append(os.Environ(), runMainEnv+"=1", "PATH="+pathEnv)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Stderr = t.Output()
 	stdout, err := cmd.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())
-	t.Cleanup(func() { _ = cmd.Wait() }) // It is always killed.
+	t.Cleanup(func() { _ = cmd.Wait() }) // Wait always fails, because the test kills the holder.
 
 	for lines := bufio.NewScanner(stdout); lines.Scan(); {
 		if _, rest, ok := strings.Cut(lines.Text(), "make run CH=03 ADDRS="); ok {
@@ -47,10 +48,11 @@ func startProgram(t *testing.T, path string) (group int, serverAddr string) {
 }
 
 func TestServerOutlivesHolderAndThenStops(t *testing.T) {
-	for name, path := range map[string]string{"default": os.Getenv("PATH"), "embedded": ""} {
+	// With an empty PATH, the program finds no redis-server and starts an embedded one.
+	for name, pathEnv := range map[string]string{"default": os.Getenv("PATH"), "embedded": ""} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			group, addr := startProgram(t, path)
+			group, addr := startProgram(t, pathEnv)
 			rdb := redis.NewClient(&redis.Options{Addr: addr})
 
 			require.NoError(t, syscall.Kill(-group, syscall.SIGSTOP))

@@ -43,10 +43,10 @@ func TestWaiterAcquiresAfterRelease(t *testing.T) {
 				interruptB := startHolder(t, chapter, w.AddClient("B", node))
 				interruptC := startHolder(t, chapter, w.AddClient("C", node))
 
-				w.At(time.Second)
+				w.AdvanceTo(time.Second)
 				assert.Equal(t, "busy, waiting\nstopped waiting\n", interruptC())
 				assert.Regexp(t, `(?s)^acquired.*released\n$`, interruptA())
-				w.At(6 * time.Second)
+				w.AdvanceTo(6 * time.Second)
 				assert.Regexp(t, `(?s)^busy, waiting\nacquired.*released\n$`, interruptB())
 				assert.Zero(t, node.TTL("lock:"+lockName))
 			})
@@ -66,12 +66,12 @@ func TestLogOfHolderThatLosesTheLock(t *testing.T) {
 			sim.Run(t, func(w *sim.World) {
 				node := w.AddNode("Redis")
 				interruptA := startHolder(t, chapter, w.AddClient("A", node))
-				w.At(5 * time.Second)
+				w.AdvanceTo(5 * time.Second)
 				node.Delete("lock:" + lockName)
 				interruptB := startHolder(t, chapter, w.AddClient("B", node))
 				defer interruptB()
 
-				w.At(12 * time.Second)
+				w.AdvanceTo(12 * time.Second)
 				assert.Regexp(t, "(?s)"+want, interruptA())
 			})
 		})

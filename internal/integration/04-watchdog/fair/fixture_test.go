@@ -65,7 +65,7 @@ func simulate(t *testing.T, scenario func(w *sim.World, a, b, c, d *client)) []s
 // lockInOrder makes the clients call Lock in the background at 1ms, 101ms, 201ms and so on.
 func lockInOrder(w *sim.World, clients ...*client) {
 	for i, c := range clients {
-		w.At(time.Duration(i)*100*time.Millisecond + time.Millisecond)
+		w.AdvanceTo(time.Duration(i)*100*time.Millisecond + time.Millisecond)
 		c.Do(c.acquire)
 	}
 }

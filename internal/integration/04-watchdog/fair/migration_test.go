@@ -43,8 +43,8 @@ func TestReleaseFallsBackWhenMigrationFollowsOutage(t *testing.T) {
 		lock, err := fair.New(a.Redis()).TryLock(ctx, "order:1", time.Minute)
 		require.NoError(w, err)
 
-		node.Refuse("CLUSTERDOWN The cluster is down")
-		time.AfterFunc(100*time.Millisecond, node.Accept)
+		node.FailCommands("CLUSTERDOWN The cluster is down")
+		time.AfterFunc(100*time.Millisecond, node.Recover)
 		require.NoError(w, lock.Unlock(ctx))
 	})
 }
@@ -60,7 +60,7 @@ func TestWaiterThatBypassedQueueLeavesNoEntry(t *testing.T) {
 		lock, err := fair.New(a.Redis()).Lock(ctx, "order:1", time.Minute)
 		require.NoError(w, err)
 
-		w.At(2100 * time.Millisecond)
+		w.AdvanceTo(2100 * time.Millisecond)
 		require.NoError(w, lock.Unlock(ctx))
 		require.Zero(w, a.Redis().ZCard(ctx, queueKey).Val())
 	})

@@ -14,14 +14,14 @@ import (
 func TestPollingCoversLostWakeup(t *testing.T) {
 	order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
 		lockInOrder(w, a, b, c)
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		b.LoseMessages(1)
 		a.release()
-		w.At(5501 * time.Millisecond)
+		w.AdvanceTo(5501 * time.Millisecond)
 		require.NotNil(w, b.lock)
-		w.At(8 * time.Second)
+		w.AdvanceTo(8 * time.Second)
 		b.release()
-		w.At(10 * time.Second)
+		w.AdvanceTo(10 * time.Second)
 	})
 	require.Len(t, order, 3)
 }
@@ -30,14 +30,14 @@ func TestPollingCoversLostWakeup(t *testing.T) {
 func TestStaleWakeupIsHarmless(t *testing.T) {
 	order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
 		lockInOrder(w, a, b)
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		for id, entry := range c.Redis().HGetAll(ctx, entriesKey).Val() {
-			w.At(2 * time.Second)
+			w.AdvanceTo(2 * time.Second)
 			require.EqualValues(w, 1, publishWakeup(c.Redis(), id, entry))
 		}
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		a.release()
-		w.At(6 * time.Second)
+		w.AdvanceTo(6 * time.Second)
 	})
 	require.Equal(t, []string{"A 1ms", "B 5s"}, order)
 }
@@ -48,7 +48,7 @@ func TestRetryKeepsQueuePosition(t *testing.T) {
 		b.LoseReply(resp.Acquires, 2)
 		lockInOrder(w, a, b, c)
 		for i, holder := range []*client{a, b, c} {
-			w.At(time.Duration(i+5) * time.Second)
+			w.AdvanceTo(time.Duration(i+5) * time.Second)
 			holder.release()
 		}
 	})
@@ -62,13 +62,13 @@ func TestDelayedRollbackSparesTheNewHolder(t *testing.T) {
 		b.LoseReply(enqueues, 1)
 		late := b.DeliverLate(resp.Releases)
 		lockInOrder(w, a, b, c)
-		w.At(250 * time.Millisecond)
+		w.AdvanceTo(250 * time.Millisecond)
 		a.release()
-		w.At(300 * time.Millisecond)
+		w.AdvanceTo(300 * time.Millisecond)
 		late.Deliver()
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		b.release()
-		w.At(6 * time.Second)
+		w.AdvanceTo(6 * time.Second)
 	})
 	require.Equal(t, []string{"A 1ms", "B 250ms", "C 5s"}, order)
 }
@@ -85,14 +85,14 @@ func TestReleaseDuringEnqueueRetry(t *testing.T) {
 			return copies == 2
 		})
 		lockInOrder(w, a, b, c)
-		w.At(300 * time.Millisecond)
+		w.AdvanceTo(300 * time.Millisecond)
 		a.release()
-		w.At(400 * time.Millisecond)
+		w.AdvanceTo(400 * time.Millisecond)
 		retry.Deliver()
-		w.At(8 * time.Second)
+		w.AdvanceTo(8 * time.Second)
 		require.Greater(w, w.Nodes()[0].TTL(redisKey), 20*time.Second)
 		b.release()
-		w.At(9 * time.Second)
+		w.AdvanceTo(9 * time.Second)
 	})
 	require.Equal(t, []string{"A 1ms", "B 400ms", "C 8s"}, order)
 }
@@ -102,11 +102,11 @@ func TestDelayedDuplicateKeepsExtendedTTL(t *testing.T) {
 	simulate(t, func(w *sim.World, a, b, _, _ *client) {
 		late := b.DeliverLate(enqueues)
 		lockInOrder(w, a, b)
-		w.At(200 * time.Millisecond)
+		w.AdvanceTo(200 * time.Millisecond)
 		a.release()
 		b.Partition()
 		b.Heal()
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		require.NoError(w, b.lock.Extend(ctx, time.Hour))
 		late.Deliver()
 		require.Greater(w, w.Nodes()[0].TTL(redisKey), 59*time.Minute)

@@ -17,7 +17,7 @@ func TestHandoffIsFIFOAndImmediate(t *testing.T) {
 	order := simulate(t, func(w *sim.World, a, b, c, d *client) {
 		lockInOrder(w, a, b, c, d)
 		for i, holder := range []*client{a, b, c, d} {
-			w.At(time.Duration(i+1)*10*time.Second + 7*time.Millisecond)
+			w.AdvanceTo(time.Duration(i+1)*10*time.Second + 7*time.Millisecond)
 			holder.release()
 		}
 	})
@@ -28,9 +28,9 @@ func TestHandoffIsFIFOAndImmediate(t *testing.T) {
 func TestCrashedHolderBlocksUntilItsKeyExpires(t *testing.T) {
 	order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
 		lockInOrder(w, a, b, c)
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		a.Crash()
-		w.At(40 * time.Second)
+		w.AdvanceTo(40 * time.Second)
 	})
 	require.Len(t, order, 2)
 	require.Regexp(t, `^B 30\.00`, order[1])
@@ -40,12 +40,12 @@ func TestCrashedHolderBlocksUntilItsKeyExpires(t *testing.T) {
 func TestCrashedWaitersAreSkipped(t *testing.T) {
 	order := simulate(t, func(w *sim.World, a, b, c, d *client) {
 		lockInOrder(w, a, b, c, d)
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		b.Crash()
 		c.Crash()
-		w.At(6 * time.Second)
+		w.AdvanceTo(6 * time.Second)
 		a.release()
-		w.At(8*time.Second + 510*time.Millisecond)
+		w.AdvanceTo(8*time.Second + 510*time.Millisecond)
 	})
 	require.Len(t, order, 2)
 	require.Regexp(t, `^D [78]`, order[1])
@@ -55,12 +55,12 @@ func TestCrashedWaitersAreSkipped(t *testing.T) {
 func TestPausedWaitersAreSkipped(t *testing.T) {
 	simulate(t, func(w *sim.World, a, b, c, d *client) {
 		lockInOrder(w, a, b, c, d)
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		b.Freeze()
 		c.Freeze()
-		w.At(5*time.Second + time.Millisecond)
+		w.AdvanceTo(5*time.Second + time.Millisecond)
 		a.release()
-		w.At(8*time.Second + 510*time.Millisecond)
+		w.AdvanceTo(8*time.Second + 510*time.Millisecond)
 		require.NotNil(w, d.lock)
 	})
 }
@@ -70,11 +70,11 @@ func TestReleaseSkipsExpiredEntry(t *testing.T) {
 	order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
 		c.locker = fair.New(c.Redis(), fair.WithBackoff(time.Second, time.Minute))
 		lockInOrder(w, a, b, c)
-		w.At(500 * time.Millisecond)
+		w.AdvanceTo(500 * time.Millisecond)
 		b.Freeze()
-		w.At(6 * time.Second)
+		w.AdvanceTo(6 * time.Second)
 		a.release()
-		w.At(7 * time.Second)
+		w.AdvanceTo(7 * time.Second)
 	})
 	require.Equal(t, []string{"A 1ms", "C 6s"}, order)
 }
@@ -84,16 +84,16 @@ func TestReleaseSkipsExpiredEntry(t *testing.T) {
 func TestFreeLockIsKeptForFirstWaiter(t *testing.T) {
 	order := simulate(t, func(w *sim.World, a, b, c, d *client) {
 		lockInOrder(w, a, b, c)
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		a.Crash()
-		w.At(29900 * time.Millisecond)
+		w.AdvanceTo(29900 * time.Millisecond)
 		late := b.DeliverLate(resp.Acquires)
-		w.At(30100 * time.Millisecond)
+		w.AdvanceTo(30100 * time.Millisecond)
 		_, err := d.locker.TryLock(ctx, "order:1", ttl)
 		require.ErrorIs(w, err, fair.ErrNotAcquired)
-		w.At(30600 * time.Millisecond) // C has polled by now
+		w.AdvanceTo(30600 * time.Millisecond) // C has polled by now
 		late.Deliver()
-		w.At(35 * time.Second)
+		w.AdvanceTo(35 * time.Second)
 	})
 	require.Equal(t, []string{"A 1ms", "B 30.6s"}, order)
 }
@@ -106,39 +106,39 @@ func TestTimedOutWaiterDoesNotDelayTheNext(t *testing.T) {
 	}{
 		"before the release": {
 			steps: func(w *sim.World, a, _, _ *client) {
-				w.At(6 * time.Second)
+				w.AdvanceTo(6 * time.Second)
 				a.release()
 			},
 			wantNext: `C 6s`,
 		},
 		"with its wake-up pending": {
 			steps: func(w *sim.World, a, b, _ *client) {
-				w.At(5 * time.Second)
+				w.AdvanceTo(5 * time.Second)
 				b.Freeze()
 				a.release()
-				w.At(5200 * time.Millisecond)
+				w.AdvanceTo(5200 * time.Millisecond)
 				b.Thaw() // the wake-up arrives after B's deadline
 			},
 			wantNext: `C 5\.2s`,
 		},
 		"with its last poll in flight": {
 			steps: func(w *sim.World, a, b, c *client) {
-				w.At(4500 * time.Millisecond) // B polls at least twice a second
+				w.AdvanceTo(4500 * time.Millisecond) // B polls at least twice a second
 				late := b.DeliverLate(resp.Acquires)
-				w.At(5500 * time.Millisecond)
+				w.AdvanceTo(5500 * time.Millisecond)
 				late.Deliver()
-				w.At(5600 * time.Millisecond)
+				w.AdvanceTo(5600 * time.Millisecond)
 				require.EqualValues(w, 1, c.Redis().ZCard(ctx, queueKey).Val(), "only C waits")
-				w.At(6 * time.Second)
+				w.AdvanceTo(6 * time.Second)
 				a.release()
 			},
 			wantNext: `C 6s`,
 		},
 		"after the release, with all its polls lost": {
 			steps: func(w *sim.World, a, b, _ *client) {
-				w.At(4 * time.Second)
+				w.AdvanceTo(4 * time.Second)
 				b.LoseRequest(resp.Acquires, always)
-				w.At(4900 * time.Millisecond)
+				w.AdvanceTo(4900 * time.Millisecond)
 				a.release()
 			},
 			wantNext: `C 5\.1`,
@@ -149,7 +149,7 @@ func TestTimedOutWaiterDoesNotDelayTheNext(t *testing.T) {
 				b.timeout = 5 * time.Second
 				lockInOrder(w, a, b, c)
 				tt.steps(w, a, b, c)
-				w.At(10 * time.Second)
+				w.AdvanceTo(10 * time.Second)
 			})
 			require.Len(t, order, 2)
 			require.Regexp(t, "^"+tt.wantNext, order[1])
@@ -163,11 +163,11 @@ func TestShortEntryDoesNotExpireTheQueue(t *testing.T) {
 		c.locker = fair.New(c.Redis(), fair.WithBackoff(time.Millisecond, 10*time.Millisecond))
 		c.timeout = 10 * time.Millisecond
 		lockInOrder(w, a, b, c, d) // B has not polled again yet
-		w.At(3 * time.Second)
+		w.AdvanceTo(3 * time.Second)
 		a.release()
-		w.At(4 * time.Second)
+		w.AdvanceTo(4 * time.Second)
 		b.release()
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 	})
 	require.Equal(t, []string{"A 1ms", "B 3s", "D 4s"}, order)
 }
@@ -178,7 +178,7 @@ func TestHugeBackoffDoesNotOverflow(t *testing.T) {
 		w.Nodes()[0].Set(redisKey, "another client", time.Second)
 		a.locker = fair.New(a.Redis(), fair.WithBackoff(time.Nanosecond, math.MaxInt64))
 		lockInOrder(w, a)
-		w.At(2 * time.Second)
+		w.AdvanceTo(2 * time.Second)
 		require.NotNil(w, a.lock)
 	})
 }
@@ -196,10 +196,10 @@ func TestTTLShorterThanPollInterval(t *testing.T) {
 			b.locker = fair.New(b.Redis(), fair.WithBackoff(time.Second, 10*time.Second))
 			b.ttl = time.Second
 			lockInOrder(w, a, b, c)
-			w.At(3 * time.Second)
+			w.AdvanceTo(3 * time.Second)
 			b.LoseMessages(tt.lostWakeups)
 			a.release()
-			w.At(11 * time.Second)
+			w.AdvanceTo(11 * time.Second)
 		})
 		require.Len(t, order, 2)
 		require.Regexp(t, tt.wantNext, order[1])

@@ -40,7 +40,7 @@ func runRandomScenario(w *sim.World, rng *rand.Rand) {
 		scheduleFaults(c, rng)
 	}
 	publishStaleWakeups(w, rng)
-	w.At(time.Minute)
+	w.AdvanceTo(time.Minute)
 }
 
 func randomDuration(rng *rand.Rand, limit time.Duration) time.Duration {
@@ -59,7 +59,7 @@ func scheduleWork(w *sim.World, c *sim.Client, rng *rand.Rand) {
 		idle := randomDuration(rng, 3*time.Second)
 		timeout := time.Second + randomDuration(rng, 20*time.Second)
 		work := randomDuration(rng, 4*time.Second)
-		c.Then(func() {
+		c.Enqueue(func() {
 			time.Sleep(idle) // virtual
 			record(sim.Event{Kind: sim.Call, Text: "Lock"})
 			waitCtx, cancel := context.WithTimeout(ctx, timeout)
@@ -104,7 +104,7 @@ func publishStaleWakeups(w *sim.World, rng *rand.Rand) {
 	rdb := w.AddClient("X", w.Nodes()[0]).Redis()
 	lastSeen := map[string]string{}
 	for range 100 {
-		w.At(w.Now() + randomDuration(rng, time.Second/2) + 1)
+		w.AdvanceTo(w.Now() + randomDuration(rng, time.Second/2) + 1)
 		entries := rdb.HGetAll(ctx, entriesKey).Val()
 		for id, stale := range lastSeen {
 			if current, queued := entries[id]; queued && current != stale {

@@ -45,7 +45,7 @@ func TestDelayedAttemptDoesNotRequeueWaiter(t *testing.T) {
 		require.ErrorIs(w, err, fair.ErrNotAcquired)
 
 		firstAttempt.Deliver()
-		w.At(2100 * time.Millisecond)
+		w.AdvanceTo(2100 * time.Millisecond)
 		require.Zero(w, a.Redis().ZCard(ctx, queueKey).Val())
 	})
 }

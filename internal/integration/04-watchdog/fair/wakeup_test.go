@@ -24,13 +24,13 @@ func TestMessageDoesNotGrantTheLock(t *testing.T) {
 	simulate(t, func(w *sim.World, a, b, c, _ *client) {
 		b.locker = fair.New(b.Redis())
 		lockInOrder(w, a, b)
-		w.At(time.Second)
+		w.AdvanceTo(time.Second)
 		entries := c.Redis().HGetAll(ctx, entriesKey).Val()
 		require.Len(w, entries, 1)
 		for id, entry := range entries {
 			require.EqualValues(w, 1, publishWakeup(c.Redis(), id, entry))
 		}
-		w.At(1100 * time.Millisecond)
+		w.AdvanceTo(1100 * time.Millisecond)
 		require.Nil(w, b.lock)
 	})
 }
@@ -39,10 +39,10 @@ func TestWokenWaiterGetsFullTTLAndMaxHold(t *testing.T) {
 	simulate(t, func(w *sim.World, a, b, _, _ *client) {
 		b.locker = fair.New(b.Redis(), fair.WithMaxHold(ttl))
 		lockInOrder(w, a, b)
-		w.At(5 * time.Second)
+		w.AdvanceTo(5 * time.Second)
 		a.release()
 		require.Equal(w, ttl, w.Nodes()[0].TTL(redisKey))
-		w.At(5*time.Second + ttl - 303*time.Millisecond) // just before the safety margin
+		w.AdvanceTo(5*time.Second + ttl - 303*time.Millisecond) // just before the safety margin
 		require.NoError(w, b.lock.Context().Err())
 	})
 }
@@ -70,7 +70,7 @@ func TestCancelledWaiterLeavesBeforeLockReturns(t *testing.T) {
 		require.ErrorIs(w, err, fair.ErrNotAcquired)
 		assert.Zero(w, a.Redis().ZCard(ctx, queueKey).Val())
 		assert.Equal(w, "acme", tenant.Load())
-		w.At(2 * time.Second)
+		w.AdvanceTo(2 * time.Second)
 	})
 }
 
@@ -93,9 +93,9 @@ func TestSubscriptionRecovers(t *testing.T) {
 			order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
 				b.locker = fair.New(b.Connect(w.Nodes()[0], subs.intercept))
 				lockInOrder(w, a, b, c)
-				w.At(8 * time.Second)
+				w.AdvanceTo(8 * time.Second)
 				a.release()
-				w.At(9 * time.Second)
+				w.AdvanceTo(9 * time.Second)
 			})
 			assert.Equal(t, []string{"A 1ms", "B 8s"}, order)
 			assert.Greater(t, subs.count.Load(), int32(1))
@@ -110,12 +110,12 @@ func TestMissedWakeupRenewsSubscription(t *testing.T) {
 		b.locker = fair.New(b.Connect(w.Nodes()[0], subs.intercept))
 		c.locker = b.locker
 		lockInOrder(w, a, b, c)
-		w.At(10 * time.Second)
+		w.AdvanceTo(10 * time.Second)
 		require.EqualValues(w, 1, subs.count.Load(), "a healthy subscription is kept")
 
 		b.LoseMessages(1)
 		a.release()
-		w.At(15 * time.Second)
+		w.AdvanceTo(15 * time.Second)
 		require.EqualValues(w, 2, subs.count.Load())
 	})
 }

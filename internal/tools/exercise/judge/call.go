@@ -87,7 +87,7 @@ func (tr *trial) expectOutageError(paused *call) {
 	if !tr.faultFired.Load() {
 		return
 	}
-	tr.node.Refuse(outageReply)
+	tr.node.FailCommands(outageReply)
 	tr.a.Resume()
 	paused.expectError()
 }

@@ -90,10 +90,10 @@ func (s Chapter04) stopsRenewing(tr *trial) {
 func (s Chapter04) survivesOutage(tr *trial) {
 	w := s.acquireAndWatch(tr, tr.a.newHold())
 	w.pauseBeforeRenewal()
-	tr.node.Refuse(outageReply)
+	tr.node.FailCommands(outageReply)
 	tr.a.Resume()
 	tr.sleep(ttl / 10)
-	tr.node.Accept()
+	tr.node.Recover()
 	w.expectHeldFor(2 * ttl)
 }
 
@@ -112,7 +112,7 @@ func (s Chapter04) cancelsOnLoss(tr *trial) {
 func (s Chapter04) cancelsDuringOutage(tr *trial) {
 	w := s.acquireAndWatch(tr, tr.a.newHold())
 	w.expectHeldFor(ttl + time.Second)
-	tr.node.Refuse(outageReply)
+	tr.node.FailCommands(outageReply)
 	w.expectCancelledBeforeExpiry()
 }
 

@@ -101,7 +101,7 @@ func (s Chapter07) readsAtomically(tr *trial) {
 }
 
 func (s Chapter07) returnsErrors(tr *trial) {
-	tr.node.Refuse(outageReply)
+	tr.node.FailCommands(outageReply)
 	s.read(tr, tr.b, currentFence, new(string)).expectError()
 	s.write(tr, tr.b, "new", currentFence).expectError()
 }

@@ -1,7 +1,8 @@
 // Package judge tests solutions to the exercises against named requirements.
 //
 // It runs a solution on a simulated network in virtual time, and looks only at its results and at
-// the lock's key. Faults are injected at each command in turn, so any choice of commands can pass.
+// the lock's key. A fault, such as a lost reply, is injected at each command in turn, so the
+// verdict does not depend on which Redis commands a solution uses.
 package judge
 
 import (
@@ -28,7 +29,7 @@ func Test(t *testing.T, solution Solution) {
 	sim.SilenceRedisLog()
 	requirements := solution.requirements()
 	for i, r := range requirements {
-		// Printed first, so that even a crash of the process follows its requirement.
+		// Printed first, so that if the solution crashes, the output shows which requirement it was.
 		fmt.Printf("%2d/%d  %s ... ", i+1, len(requirements), r.statement)
 		if report := r.check(t); report != "" {
 			fmt.Printf("FAILED\n\n%s", report)
@@ -38,7 +39,7 @@ func Test(t *testing.T, solution Solution) {
 	}
 }
 
-// maxFaultPosition bounds the search when a solution keeps sending commands, as a watchdog does.
+// maxFaultPosition limits the runs of one scenario, because a watchdog never stops sending commands.
 const maxFaultPosition = 12
 
 // check runs the scenario with its fault at the first command, then at the second, and so on until

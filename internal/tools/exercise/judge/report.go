@@ -31,7 +31,7 @@ func (tr *trial) describe(problem string) string {
 			e.Node = "Redis"
 		}
 	}
-	noHighlight := sim.Finding{Event: -1}
+	noHighlight := sim.Finding{EventIndex: -1}
 	return timeline.RenderEvents(history, noHighlight, term.NoColour) + "\n" +
 		term.Wrap(problem, "")
 }

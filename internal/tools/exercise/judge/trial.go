@@ -89,7 +89,7 @@ func (tr *trial) faultTarget() resp.Match {
 }
 
 // sleep advances virtual time.
-func (tr *trial) sleep(d time.Duration) { tr.world.At(tr.world.Now() + d) }
+func (tr *trial) sleep(d time.Duration) { tr.world.AdvanceTo(tr.world.Now() + d) }
 
 // expectTTL checks the remaining TTL of the lock's key. Zero means that the key must not exist.
 func (tr *trial) expectTTL(node *sim.Node, want time.Duration) {
