@@ -97,6 +97,14 @@ func TestExerciseFromAnEarlierReleaseIsLeftUnchanged(t *testing.T) {
 	assert.NoFileExists(t, e.repo.Path(e.workDir+"/"+testFile))
 }
 
+func TestExerciseFollowsTheMovedJudge(t *testing.T) {
+	e := loadInScratchModule(t, "01")
+	write(t, e, testFile, `import "example.com/redislock/internal/gen/exercise/judge" // edited`)
+	require.NoError(t, e.repairTest())
+	assert.Equal(t, `import "example.com/redislock/internal/tools/exercise/judge" // edited`,
+		repotest.ReadFile(t, e.repo.Path(e.workDir+"/"+testFile)))
+}
+
 func TestSkeletonHasRequirementsButNoSolution(t *testing.T) {
 	files, err := loadInScratchModule(t, "06").skeleton()
 	require.NoError(t, err)

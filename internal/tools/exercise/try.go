@@ -21,7 +21,7 @@ func (e *Exercise) Try(out io.Writer, pen term.Pen) error {
 	if _, err := e.readSolution(); err != nil {
 		return err
 	}
-	if err := e.restoreTest(); err != nil {
+	if err := e.repairTest(); err != nil {
 		return err
 	}
 	tmp, err := os.MkdirTemp("", "redislock-exercise-")
@@ -50,17 +50,29 @@ func (e *Exercise) Try(out io.Writer, pen term.Pen) error {
 	return nil
 }
 
-// restoreTest recreates the test file if the reader has deleted it.
-func (e *Exercise) restoreTest() error {
+// formerPackageDir is where the judge was when some readers began their exercises.
+const formerPackageDir = "internal/gen/exercise"
+
+// repairTest recreates the test file if the reader has deleted it, and otherwise corrects only an
+// outdated import of the judge.
+func (e *Exercise) repairTest() error {
 	name := e.repo.Path(e.workDir + "/" + testFile)
-	if _, err := os.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
-		return err
+	text, err := os.ReadFile(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		skeleton, err := e.skeleton()
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(name, []byte(skeleton[testFile]), 0o644)
 	}
-	skeleton, err := e.skeleton()
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(name, []byte(skeleton[testFile]), 0o644)
+	repaired := strings.Replace(string(text), formerPackageDir, packageDir, 1)
+	if repaired == string(text) {
+		return nil
+	}
+	return os.WriteFile(name, []byte(repaired), 0o644)
 }
 
 // buildTest compiles the tests of the package in dir into outDir and returns the binary's path.
