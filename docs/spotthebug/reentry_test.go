@@ -33,7 +33,7 @@ func TestFreshIDNeverReenters(t *testing.T) {
 type reenterFunc func(m *manager, ctx context.Context, key, owner string) (bool, error)
 
 func TestReentryFromMemory(t *testing.T) {
-	reentersAfterExpiry := func(tryLock reenterFunc) (ok bool) {
+	reenterAfterExpiry := func(tryLock reenterFunc) (ok bool, err error) {
 		withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
 			m := newManager(a.rdb)
 			owner := newToken()
@@ -41,12 +41,15 @@ func TestReentryFromMemory(t *testing.T) {
 			w.AdvanceTo(31 * time.Second)
 			require.True(t, b.tryLock())
 			w.AdvanceTo(32 * time.Second)
-			ok, _ = tryLock(m, ctx, key, owner)
+			ok, err = tryLock(m, ctx, key, owner)
 		})
-		return ok
+		return ok, err
 	}
-	assert.True(t, reentersAfterExpiry((*manager).tryLockAs), "bug")
-	assert.False(t, reentersAfterExpiry((*manager).tryLockFixed), "fix")
+	assert.True(t, must(reenterAfterExpiry((*manager).tryLockAs)), "bug")
+
+	ok, err := reenterAfterExpiry((*manager).tryLockFixed)
+	assert.False(t, ok, "fix")
+	assert.ErrorIs(t, err, errLost)
 }
 
 // Acquiring the free key again would hide from the outer call that B has held the lock meanwhile.

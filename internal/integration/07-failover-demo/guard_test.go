@@ -83,6 +83,25 @@ func TestGuardDoesNotOrderWritesWithSameToken(t *testing.T) {
 	})
 }
 
+// The write's reply is lost, a newer holder reads the value, and the retry is rejected.
+func TestGuardDoesNotReportStoredWriteAsStale(t *testing.T) {
+	timeline.Show(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		a, b := w.AddClient("A", node), w.AddClient("B", node)
+		a.LoseReply(resp.Named("guard"), 1)
+		a.PauseAfter(resp.Named("guard"))
+		var err error
+		a.Do(func() { err = failover.NewGuard(a.Redis()).Write(ctx, "stock", "99", 34) })
+		value, errB := failover.NewGuard(b.Redis()).Read(ctx, "stock", 35)
+		require.NoError(w, errB)
+		require.Equal(w, "99", value)
+		a.Resume()
+		w.AdvanceTo(time.Second)
+		require.ErrorContains(w, err, "outcome unknown")
+		require.NotErrorIs(w, err, failover.ErrStale)
+	})
+}
+
 // However many connections are idle, a write to a hung Redis costs four read timeouts.
 func TestGuardGivesUpOnHungRedis(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
