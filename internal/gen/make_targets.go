@@ -27,6 +27,7 @@ type command struct {
 	run      func(r *repo.Repo, args []string) error
 }
 
+// commands lists what this program can do. Most make targets call the command of the same name.
 var commands = []command{
 	{"pages", "[PAGE...]", "rewrite the generated blocks (the default)", checkout, updatePages},
 	{"-check", "[PAGE...]", "report outdated blocks and broken references", checkout, checkPages},
