@@ -77,10 +77,8 @@ func describeDifferences(files []filePair) (string, error) {
 
 // changedLines returns a diff without context, so that an edit made to both sides does not show.
 func changedLines(before, after string) string {
-	unified := textdiff.Unified(textdiff.Side{Text: before + "\n"}, textdiff.Side{Text: after + "\n"})
-	_, hunks, _ := strings.Cut(unified, "@@\n")
 	var out strings.Builder
-	for line := range strings.Lines(hunks) {
+	for line := range strings.Lines(textdiff.Compact(before, after)) {
 		if line[0] == '+' || line[0] == '-' {
 			out.WriteString(line)
 		}

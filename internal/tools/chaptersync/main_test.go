@@ -43,6 +43,14 @@ func TestSyncReportsChangeThatItCannotCopy(t *testing.T) {
 	assert.ErrorContains(t, run("99", false), "unknown chapter")
 }
 
+func TestChangedLinesAnywhereInADeclaration(t *testing.T) {
+	const lines = "func f() {\n1\n2\n3\n4\n5\n6\n7\n8\n9\n}"
+	assert.Equal(t, "-1\n+x\n", changedLines(lines, strings.Replace(lines, "1", "x", 1)))
+	assert.Equal(t, "-9\n+x\n", changedLines(lines, strings.Replace(lines, "9", "x", 1)))
+	assert.Equal(t, "-1\n+x\n-9\n+y\n",
+		changedLines(lines, strings.NewReplacer("1", "x", "9", "y").Replace(lines)))
+}
+
 // chdirToCopy makes the test work on a copy of the locks.
 func chdirToCopy(t *testing.T) {
 	t.Chdir(repotest.Real(t).Root)
