@@ -37,7 +37,7 @@ type config struct {
 
 func main() {
 	var cfg config
-	flag.StringVar(&cfg.chapter, "chapter", "", "the lock to hold: 01 to 07, or fair")
+	flag.StringVar(&cfg.chapter, "chapter", "", "the lock to hold: a number such as 04, or fair")
 	flag.StringVar(&cfg.addrs, "addrs", "", "comma-separated host:port of existing Redis servers")
 	flag.DurationVar(&cfg.ttl, "ttl", defaultTTL, "the lock's TTL")
 	flag.DurationVar(&cfg.idle, "idle", time.Minute, "stop unused throwaway servers after this")
@@ -102,7 +102,8 @@ func findChapter(name string) (locks.Chapter, error) {
 	}
 	chapter, ok := locks.ByNumber(name)
 	if !ok || chapter.Nodes == 0 {
-		return locks.Chapter{}, fmt.Errorf("no chapter %q: use CH=01 to CH=07, or CH=fair", name)
+		last := locks.All[len(locks.All)-1].Number()
+		return locks.Chapter{}, fmt.Errorf("no chapter %q: use CH=01 to CH=%s, or CH=fair", name, last)
 	}
 	return chapter, nil
 }

@@ -28,7 +28,7 @@ func TestInvalidConfig(t *testing.T) {
 		cfg  config
 		want string
 	}{
-		{config{}, "use CH=01 to CH=07"},
+		{config{}, "use CH=01 to CH="},
 		{config{chapter: "00"}, `no chapter "00"`},
 		{config{chapter: "04", ttl: time.Millisecond}, "at least 1s"},
 		{config{chapter: "04", ttl: defaultTTL, addrs: addr + "," + addr}, "uses one server"},

@@ -80,8 +80,9 @@ func (m Mutation) check(r *repo.Repo, ch repo.Chapter, scope Scope) error {
 	}
 	others := otherFailures(result, m.Fails)
 	if !slices.Equal(others, slices.Sorted(slices.Values(m.Also))) {
-		return fmt.Errorf("the other tests that fail have changed\n  listed: also %s\n  now:    also %s",
-			strings.Join(m.Also, " "), strings.Join(others, " "))
+		return fmt.Errorf("the other tests that fail have changed; update %s\n"+
+			"  listed: also %s\n  now:    also %s",
+			listFile(ch), strings.Join(m.Also, " "), strings.Join(others, " "))
 	}
 	return nil
 }

@@ -40,10 +40,12 @@ type Mutant struct {
 	Diff string // the changed lines, with a little context
 }
 
+func listFile(ch repo.Chapter) string { return ch.Dir + "/testdata/mutations.txt" }
+
 // List reads a chapter's mutations.
 func List(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
 	required := []string{"in", "-", "fails", "effect"}
-	entries, err := readEntries(r, ch.Dir+"/testdata/mutations.txt", required, []string{"+", "also"})
+	entries, err := readEntries(r, listFile(ch), required, []string{"+", "also"})
 	if err != nil {
 		return nil, err
 	}

@@ -85,7 +85,7 @@ func TestEveryListedMutationApplies(t *testing.T) {
 	for _, ch := range r.Chapters {
 		mutations, err := List(r, ch)
 		require.NoError(t, err)
-		assert.GreaterOrEqual(t, len(mutations), 3, ch.Dir)
+		assert.GreaterOrEqual(t, len(mutations), 3, "list more mutations in %s", listFile(ch))
 		for i, m := range mutations {
 			mutant, err := m.Apply(ch.Code)
 			assert.NoError(t, err, "%s, mutation %d", ch.Dir, i+1)

@@ -12,7 +12,7 @@ import (
 	"example.com/redislock/internal/sim"
 )
 
-// Solution holds the functions of one exercise. Chapter01 to Chapter07 implement it.
+// Solution holds the functions of one exercise. Each chapter has a type for it, such as Chapter01.
 type Solution interface {
 	requirements() []requirement
 }
