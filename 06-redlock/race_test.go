@@ -81,9 +81,9 @@ func TestRestartDelayed(t *testing.T) {
 // Covers Q6 in docs/faults.md.
 func TestNodeRestartsEmpty(t *testing.T) {
 	story.Run(t, story.Scenario{
-		Chapter: "06",
-		Limit:   true,
-		Summary: "N2 votes for A, restarts without its data and votes for B. Both have a quorum.",
+		Chapter:    "06",
+		KnownLimit: true,
+		Summary:    "N2 votes for A, restarts without its data and votes for B. Both have a quorum.",
 		Steps: func(s *story.Stage) {
 			a, b := acquireWithBareQuorum(s)
 
@@ -100,9 +100,9 @@ func TestNodeRestartsEmpty(t *testing.T) {
 // Redlock assumes bounded clock drift. A node whose clock jumps forward votes again too early.
 func TestClockJumps(t *testing.T) {
 	story.Run(t, story.Scenario{
-		Chapter: "06",
-		Limit:   true,
-		Summary: "N2's clock jumps and A's key expires there early. N2 and N3 give B a quorum.",
+		Chapter:    "06",
+		KnownLimit: true,
+		Summary:    "N2's clock jumps and A's key expires there early. N2 and N3 give B a quorum.",
 		Steps: func(s *story.Stage) {
 			a, b := acquireWithBareQuorum(s)
 

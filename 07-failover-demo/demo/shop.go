@@ -21,7 +21,7 @@ type shop interface {
 }
 
 func newShop(rdb *redis.Client, l lock) shop {
-	if l.Fences {
+	if l.HasFencing {
 		return fencedShop{failover.NewGuard(rdb)}
 	}
 	return plainShop{rdb}

@@ -19,7 +19,7 @@ return redis.call('PEXPIRE', KEYS[1], ARGV[2])`
 func watch(ctx context.Context, rdb *redis.Client, key, token string,
 	start time.Time, ttl time.Duration) (held context.Context, stop func()) {
 	held, cancel := context.WithCancelCause(ctx)
-	validity := ttl - ttl/100 - 2*time.Millisecond
+	validity := ttl - ttl/100 - 2*time.Millisecond // a margin for clock drift and timer precision
 	deadline := time.AfterFunc(validity-time.Since(start), func() { cancel(errLockLost) })
 	go func() {
 		defer deadline.Stop()

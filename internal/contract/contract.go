@@ -63,7 +63,7 @@ func usesQuorum(ch locks.Chapter) bool { return ch.Nodes > 1 }
 
 // usesQueue reports whether the lock's waiters are notified, so that they need not poll with
 // exponential backoff.
-func usesQueue(ch locks.Chapter) bool { return ch.Queues }
+func usesQueue(ch locks.Chapter) bool { return ch.HasQueue }
 
 func (c testCase) appliesTo(ch locks.Chapter) bool {
 	if c.skip != nil && c.skip(ch) {

@@ -54,7 +54,7 @@ func (f *fakeRedis) reply(args []any) any {
 	for time.Since(start).Nanoseconds() < f.acquireNanos.Load() {
 		// Spin, because sleeping is not precise enough.
 	}
-	if f.chapter.Fences {
+	if f.chapter.HasFencing {
 		return []any{"1"} // the fencing counter
 	}
 	return "OK"

@@ -62,7 +62,7 @@ func runScenarios(r *repo.Repo, args []string) error {
 	if err != nil {
 		return err
 	}
-	return runscenarios.WithOwnLock(r, ch, os.Stdout, term.Stdout)
+	return runscenarios.RunWithOwnLock(r, ch, os.Stdout, term.Stdout)
 }
 
 func runPreviousLock(r *repo.Repo, args []string) error {
@@ -70,7 +70,7 @@ func runPreviousLock(r *repo.Repo, args []string) error {
 	if err != nil {
 		return err
 	}
-	return runscenarios.WithPreviousLock(r, ch, os.Stdout, term.Stdout)
+	return runscenarios.RunWithPreviousLock(r, ch, os.Stdout, term.Stdout)
 }
 
 func showDiff(r *repo.Repo, args []string) error {

@@ -125,9 +125,9 @@ var Watchdog = Chapter{
 
 // Fair is Watchdog with a FIFO queue. It is not a chapter of its own, so it is not in All.
 var Fair = Chapter{
-	Dir:    "04-watchdog/fair",
-	Nodes:  1,
-	Queues: true,
+	Dir:      "04-watchdog/fair",
+	Nodes:    1,
+	HasQueue: true,
 	Open: openSingle(fair.New, optionFuncs[fair.Option]{
 		backoff:        fair.WithBackoff,
 		holder:         fair.WithHolder,
@@ -196,9 +196,9 @@ var Redlock = Chapter{
 
 // Fenced is Redlock with fencing tokens.
 var Fenced = Chapter{
-	Dir:    "07-failover-demo",
-	Nodes:  3,
-	Fences: true,
+	Dir:        "07-failover-demo",
+	Nodes:      3,
+	HasFencing: true,
 	Open: openQuorum(failover.New, optionFuncs[failover.Option]{
 		backoff:        failover.WithBackoff,
 		holder:         failover.WithHolder,

@@ -31,7 +31,7 @@ func TestTableIsCurrent(t *testing.T) {
 	var columns []column
 	for _, chapter := range locks.Packages {
 		title := chapter.Number()
-		if chapter.Queues {
+		if chapter.HasQueue {
 			title = "fair"
 		}
 		columns = append(columns, runScenarios(t, title, chapterAdapter(chapter)))

@@ -86,7 +86,7 @@ func (f fixture) testLock(t *testing.T, ch locks.Chapter) {
 	var second locks.Lock
 	var wg sync.WaitGroup
 	wg.Go(func() { second, err = locker.Lock(ctx, lockName, ttl) })
-	if ch.Queues {
+	if ch.HasQueue {
 		queued := func() bool { return len(f.admin.Keys(ctx, f.keyPrefix+"queue:*").Val()) == 1 }
 		require.Eventually(t, queued, waitTimeout, 5*time.Millisecond)
 	}

@@ -19,13 +19,13 @@ import (
 func TestDocumentedACLRulesAreSufficient(t *testing.T) {
 	for _, ch := range locks.Packages {
 		if ch.Number() < "02" {
-			continue
+			continue // The page has no rules for chapter 01.
 		}
 		rules := documentedRules(t, "locks 02 to 06")
-		if ch.Fences {
+		if ch.HasFencing {
 			rules = append(rules, documentedRules(t, "lock 07")...)
 		}
-		if ch.Queues {
+		if ch.HasQueue {
 			rules = append(rules, documentedRules(t, `the \[fair lock\]\S+`)...)
 		}
 		t.Run(ch.Dir, func(t *testing.T) { testPermissions(t, ch, rules) })
@@ -50,6 +50,7 @@ func testPermissions(t *testing.T, ch locks.Chapter, rules []string) {
 		require.NoError(t, lease.Extend(ctx, time.Minute))
 	}
 	for _, admin := range admins {
+		// The holder alone sends fewer commands, so the waiter must have been refused and retried.
 		retrying := func() bool {
 			return callCount(admin, "eval") > 5 || callCount(admin, "set") > 5
 		}
@@ -82,7 +83,8 @@ func restrictedLocker(t *testing.T, ch locks.Chapter, admins []*redis.Client) lo
 	return ch.New(locks.Options{RequestTimeout: 5 * time.Second}, nodes...)
 }
 
-// documentedRules returns the ACL rules in the table row whose first cell matches label.
+// documentedRules returns the ACL rules in the table row whose first cell matches the regular
+// expression label. A rule is a +command, a ~key pattern or a &channel pattern.
 func documentedRules(t *testing.T, label string) []string {
 	page, err := os.ReadFile("../../../docs/production.md")
 	require.NoError(t, err)

@@ -24,7 +24,7 @@ import (
 // A deployment stops a pod that holds locks. If the pod releases them on SIGTERM, the waiters
 // acquire at once. Otherwise they wait until the keys expire.
 func TestStoppedPodBlocksWaitersUnlessItUnlocks(t *testing.T) {
-	forEachLock(t, chapters(), inMemory, func(t *testing.T, f fixture) {
+	forEachChapter(t, chapters(), inMemory, func(t *testing.T, f fixture) {
 		for _, tc := range []struct {
 			name    string
 			signal  os.Signal

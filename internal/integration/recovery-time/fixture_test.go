@@ -21,7 +21,7 @@ import (
 
 const (
 	ttl         = 10 * time.Second // a renewal is due during the outage or soon after it
-	longestWork = 3 * time.Second
+	longestWork = 3 * time.Second  // the longest that a holder keeps its lock
 	downtime    = 1500 * time.Millisecond
 	waitTimeout = time.Minute
 
@@ -30,16 +30,17 @@ const (
 )
 
 var (
-	long = os.Getenv("REDISLOCK_LONG") != ""
+	longRun = os.Getenv("REDISLOCK_LONG") != ""
 
-	// Server arguments that decide whether the data survives a restart.
+	// Server arguments that decide whether the data survives a restart of the process,
+	// which needs no fsync.
 	persistent = []string{"--appendonly", "yes", "--appendfsync", "no"}
 	inMemory   = []string{}
 )
 
-// chapters returns the locks to test.
+// chapters returns the chapters whose locks are tested.
 func chapters() []locks.Chapter {
-	if long {
+	if longRun {
 		return []locks.Chapter{
 			locks.SafeRelease, locks.Watchdog, locks.Reentrant, locks.Redlock, locks.Fenced,
 		}
@@ -52,18 +53,20 @@ type fixture struct {
 	chapter locks.Chapter
 	locker  locks.Locker
 	servers []*redistest.Server
-	proxies []*redistest.Proxy // stand in for the servers' DNS names
+	proxies []*redistest.Proxy // stable addresses that, like DNS names, can move to a replica
 }
 
-// forEachLock runs a subtest for each chapter, on new servers that are started with args. Long
+// forEachChapter runs a subtest for each chapter, on new servers that are started with args. Long
 // runs are sequential, because of their load.
-func forEachLock(t *testing.T, all []locks.Chapter, args []string, test func(*testing.T, fixture)) {
-	if !long {
+func forEachChapter(
+	t *testing.T, all []locks.Chapter, args []string, test func(*testing.T, fixture),
+) {
+	if !longRun {
 		t.Parallel()
 	}
 	for _, ch := range all {
 		t.Run(ch.Dir, func(t *testing.T) {
-			if !long {
+			if !longRun {
 				t.Parallel()
 			}
 			test(t, newFixture(t, ch, args))
@@ -105,7 +108,7 @@ func (f fixture) acquireAll(t *testing.T, names []string) []locks.Lock {
 	return held
 }
 
-// unlockOnce does not retry after an unknown outcome.
+// unlockOnce gives up even if a network error leaves open whether the key was deleted.
 func unlockOnce(lock locks.Lock) error { return lock.Unlock(context.Background()) }
 
 // startWaiters starts a waiter for each name, and returns once each has found its lock busy.

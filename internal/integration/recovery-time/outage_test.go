@@ -19,7 +19,7 @@ import (
 // The replica is promoted, and the DNS name follows. Open connections stay on the old primary.
 // Covers C2 in docs/faults.md.
 func TestPlannedFailoverLosesNoLock(t *testing.T) {
-	forEachLock(t, chapters(), persistent, func(t *testing.T, f fixture) {
+	forEachChapter(t, chapters(), persistent, func(t *testing.T, f fixture) {
 		var replicas []*redistest.Server
 		for _, server := range f.servers {
 			replicas = append(replicas, server.StartReplica())
@@ -38,7 +38,7 @@ func TestPlannedFailoverLosesNoLock(t *testing.T) {
 // Each server in turn restarts with its data.
 // Covers C1, C3 in docs/faults.md.
 func TestRestartWithDataLosesNoLock(t *testing.T) {
-	forEachLock(t, chapters(), persistent, func(t *testing.T, f fixture) {
+	forEachChapter(t, chapters(), persistent, func(t *testing.T, f fixture) {
 		f.requireNoLockLost(t, func() {
 			for _, server := range f.servers {
 				restart(server)
@@ -54,7 +54,7 @@ func TestRestartWithoutDataLosesEveryLock(t *testing.T) {
 	singleNodeLeases := slices.DeleteFunc(chapters(), func(ch locks.Chapter) bool {
 		return ch.ErrLockLost == nil || ch.Nodes > 1
 	})
-	forEachLock(t, singleNodeLeases, inMemory, func(t *testing.T, f fixture) {
+	forEachChapter(t, singleNodeLeases, inMemory, func(t *testing.T, f fixture) {
 		names := lockNames("order:", fewHolders)
 		notified := make([]time.Time, len(names))
 		var holders sync.WaitGroup
@@ -89,7 +89,7 @@ func TestRestartWithoutDataLosesEveryLock(t *testing.T) {
 // be lost, every waiter must acquire, and every lock must be released.
 func (f fixture) requireNoLockLost(t *testing.T, outage func()) {
 	names := lockNames("order:", fewHolders)
-	if long {
+	if longRun {
 		names = lockNames("order:", manyHolders)
 	}
 

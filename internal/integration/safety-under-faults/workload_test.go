@@ -92,7 +92,7 @@ func (w *workload) newLocker(topo *topology) locks.Locker {
 		// A quorum keeps its default, which resolves split votes quickly while a node is down.
 		opts.RequestTimeout = requestTimeout
 	}
-	if !w.chapter.Queues {
+	if !w.chapter.HasQueue {
 		// With the default backoff, an unlucky client would starve for seconds.
 		opts.Backoff = &locks.Backoff{Min: maxIdleTime, Max: retryDelay}
 	}

@@ -31,7 +31,7 @@ func TestNotAScenario(t *testing.T) {
 }
 
 func TestCrash(test *testing.T) {
-	scenario := story.Scenario{Summary: "Neither Featured: true nor Limit: true."}
+	scenario := story.Scenario{Summary: "Neither Featured: true nor KnownLimit: true."}
 	story.Run(test, scenario)
 }
 `, "01-one/b_test.go": "package one_test\n\nfunc TestHalfWritten("})

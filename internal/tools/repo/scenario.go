@@ -11,10 +11,10 @@ import (
 
 // Scenario is a test that calls story.Run to play one race condition against every lock.
 type Scenario struct {
-	Test  string
-	File  string // relative to the repository's root
-	Line  int
-	Limit bool // the chapter's own lock is unsafe in this scenario too
+	Test       string
+	File       string // relative to the repository's root
+	Line       int
+	KnownLimit bool // the chapter's own lock is unsafe in this scenario too
 }
 
 // readScenarios lists a chapter's scenarios with the featured one first and the limits last.
@@ -32,15 +32,15 @@ func (r *Repo) readScenarios(dir string) ([]Scenario, error) {
 				continue
 			}
 			s := Scenario{
-				Test:  d.Name,
-				File:  dir + "/" + name,
-				Line:  gosource.LineAt(d.FileText, d.Start),
-				Limit: setsToTrue(d.Node, "Limit"),
+				Test:       d.Name,
+				File:       dir + "/" + name,
+				Line:       gosource.LineAt(d.FileText, d.Start),
+				KnownLimit: setsToTrue(d.Node, "KnownLimit"),
 			}
 			switch {
 			case setsToTrue(d.Node, "Featured"):
 				featured = append(featured, s)
-			case s.Limit:
+			case s.KnownLimit:
 				limits = append(limits, s)
 			default:
 				others = append(others, s)

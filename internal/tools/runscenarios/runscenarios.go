@@ -1,5 +1,6 @@
-// Package runscenarios implements the reader's commands that print timelines: make tour, make 03,
-// make break and make explore. Except for the tour, they run the chapters' tests.
+// Package runscenarios implements the reader's commands that print timelines. A scenario is a test
+// that plays out one failure, and its timeline shows step by step what each client did. Every
+// chapter keeps a copy of its timelines in testdata/races.txt.
 package runscenarios
 
 import (
@@ -19,7 +20,7 @@ import (
 // ErrReported means that a command failed and has already printed why.
 var ErrReported = errors.New("failed")
 
-// Tour prints the recorded timelines of the given chapters, or of all.
+// Tour implements make tour. It prints the saved timelines of the given chapters, or of all.
 func Tour(r *repo.Repo, chapters []string, out io.Writer) error {
 	const script = "internal/tools/runscenarios/tour.sh"
 	cmd := exec.Command("sh", append([]string{script}, chapters...)...)
@@ -34,8 +35,9 @@ func Tour(r *repo.Repo, chapters []string, out io.Writer) error {
 	return err
 }
 
-// WithOwnLock checks that a chapter's scenarios match their recorded timelines, and prints those.
-func WithOwnLock(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.Pen) error {
+// RunWithOwnLock implements make 01, make 02 and so on. It checks that a chapter's scenarios still
+// produce their saved timelines, and prints those.
+func RunWithOwnLock(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.Pen) error {
 	_, err := runPassingTests(r, out, pen, gotest.RunFlag(ch.ScenarioTests()...), "./"+ch.Dir)
 	if err != nil {
 		return err
@@ -43,12 +45,12 @@ func WithOwnLock(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.Pen) err
 	return Tour(r, []string{ch.Number}, out)
 }
 
-// WithPreviousLock runs the scenarios that a chapter fixes against the previous chapter's lock.
-// It succeeds only if they fail.
-func WithPreviousLock(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.Pen) error {
+// RunWithPreviousLock implements make break. It runs the scenarios that a chapter fixes against the
+// previous chapter's lock, and succeeds only if they fail.
+func RunWithPreviousLock(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.Pen) error {
 	var fixed []string
 	for _, s := range ch.Scenarios {
-		if !s.Limit {
+		if !s.KnownLimit {
 			fixed = append(fixed, strings.TrimPrefix(s.Test, "Test"))
 		}
 	}
@@ -76,11 +78,11 @@ func WithPreviousLock(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.Pen
 	return nil
 }
 
-// Explore prints the shortest unsafe interleaving that the model checker finds for each lock. It
-// runs the chapters' integration tests that have "Explore" in their names.
+// Explore implements make explore. It prints the shortest unsafe interleaving that the model
+// checker finds for each lock, by running the integration tests with "Explore" in their names.
 func Explore(r *repo.Repo, out io.Writer, pen term.Pen) error {
-	output, err := runPassingTests(r, out, pen,
-		"-count=1", "-v", "-run=Explore", "./internal/integration/0...")
+	const chapterPackages = "./internal/integration/0..." // 01-naive-setnx and so on
+	output, err := runPassingTests(r, out, pen, "-count=1", "-v", "-run=Explore", chapterPackages)
 	if err != nil {
 		return err
 	}
@@ -111,6 +113,7 @@ func testEnv(pen term.Pen) []string {
 	return os.Environ()
 }
 
+// statusLine matches what go test -v adds: "=== RUN", "--- PASS", "ok", and the lines of t.Log.
 var statusLine = regexp.MustCompile(
 	`(?m)^(=== | *--- (PASS|SKIP): |PASS$|ok  |testing: warning|    \w+\.go:\d+: ).*\n?`)
 

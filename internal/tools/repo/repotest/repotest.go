@@ -17,7 +17,7 @@ var twoChapters = gosource.Files{
 	"01-one/race_test.go": `package one_test
 
 func TestLateDel(t *testing.T) {
-	story.Run(t, story.Scenario{Limit: true})
+	story.Run(t, story.Scenario{KnownLimit: true})
 }
 
 func TestMutex(t *testing.T) {
