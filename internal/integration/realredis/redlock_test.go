@@ -50,8 +50,11 @@ func awaitEmpty(t *testing.T, servers ...*redistest.Server) {
 	t.Helper()
 	for i, server := range servers {
 		admin := server.Client(t)
-		empty := func() bool { return admin.DBSize(ctx).Val() == 0 }
-		require.Eventually(t, empty, waitTimeout, pollInterval, "server %d", i+1)
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
+			keys, err := admin.Keys(ctx, "*").Result()
+			assert.NoError(c, err)
+			assert.Empty(c, keys)
+		}, waitTimeout, pollInterval, "server %d", i+1)
 	}
 }
 
