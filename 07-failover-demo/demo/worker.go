@@ -16,8 +16,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/redis/go-redis/v9"
 
-	failover "example.com/redislock/07-failover-demo"
 	"example.com/redislock/07-failover-demo/monitor"
+	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/locks"
 )
 

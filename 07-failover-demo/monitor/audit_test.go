@@ -11,8 +11,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	watchdog "example.com/redislock/04-watchdog"
-	reentrant "example.com/redislock/05-reentrant"
+	watchdog "example.com/redislock/04-watchdog/production"
+	reentrant "example.com/redislock/05-reentrant/production"
 	"example.com/redislock/07-failover-demo/monitor"
 	"example.com/redislock/internal/redistest"
 )

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	saferelease "example.com/redislock/03-safe-release"
-	watchdog "example.com/redislock/04-watchdog"
+	saferelease "example.com/redislock/03-safe-release/production"
+	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/07-failover-demo/monitor"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"

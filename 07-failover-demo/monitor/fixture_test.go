@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	saferelease "example.com/redislock/03-safe-release"
-	watchdog "example.com/redislock/04-watchdog"
+	saferelease "example.com/redislock/03-safe-release/production"
+	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/07-failover-demo/monitor"
 	"example.com/redislock/internal/sim"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	watchdog "example.com/redislock/04-watchdog"
-	reentrant "example.com/redislock/05-reentrant"
+	watchdog "example.com/redislock/04-watchdog/production"
+	reentrant "example.com/redislock/05-reentrant/production"
 	"example.com/redislock/07-failover-demo/monitor"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"

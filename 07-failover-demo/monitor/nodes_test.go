@@ -8,8 +8,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	watchdog "example.com/redislock/04-watchdog"
-	redlock "example.com/redislock/06-redlock"
+	watchdog "example.com/redislock/04-watchdog/production"
+	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/07-failover-demo/monitor"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/04-watchdog/fair"
-	failover "example.com/redislock/07-failover-demo"
 	"example.com/redislock/07-failover-demo/monitor"
+	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/redistest"
 )
 

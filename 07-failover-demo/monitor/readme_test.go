@@ -17,7 +17,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	lock "example.com/redislock/04-watchdog"
+	lock "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/07-failover-demo/monitor"
 )
 

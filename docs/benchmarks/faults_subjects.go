@@ -9,11 +9,11 @@ import (
 	"github.com/go-redsync/redsync/v4"
 	"github.com/redis/rueidis/rueidislock"
 
-	saferelease "example.com/redislock/03-safe-release"
-	watchdog "example.com/redislock/04-watchdog"
-	reentrant "example.com/redislock/05-reentrant"
-	redlock "example.com/redislock/06-redlock"
-	failover "example.com/redislock/07-failover-demo"
+	saferelease "example.com/redislock/03-safe-release/production"
+	watchdog "example.com/redislock/04-watchdog/production"
+	reentrant "example.com/redislock/05-reentrant/production"
+	redlock "example.com/redislock/06-redlock/production"
+	failover "example.com/redislock/07-failover-demo/production"
 )
 
 // faultKey is the name of the lock in every fault case.

@@ -6,12 +6,12 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	saferelease "example.com/redislock/03-safe-release"
-	watchdog "example.com/redislock/04-watchdog"
+	saferelease "example.com/redislock/03-safe-release/production"
 	"example.com/redislock/04-watchdog/fair"
-	reentrant "example.com/redislock/05-reentrant"
-	redlock "example.com/redislock/06-redlock"
-	failover "example.com/redislock/07-failover-demo"
+	watchdog "example.com/redislock/04-watchdog/production"
+	reentrant "example.com/redislock/05-reentrant/production"
+	redlock "example.com/redislock/06-redlock/production"
+	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/redistest"
 )
 

@@ -5,7 +5,7 @@ import (
 	"log"
 	"time"
 
-	watchdog "example.com/redislock/04-watchdog"
+	watchdog "example.com/redislock/04-watchdog/production"
 )
 
 // lead campaigns until ctx is cancelled, and runs work whenever this process is the leader.

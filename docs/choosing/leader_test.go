@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	watchdog "example.com/redislock/04-watchdog"
+	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 )

@@ -10,11 +10,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	saferelease "example.com/redislock/03-safe-release"
-	watchdog "example.com/redislock/04-watchdog"
-	reentrant "example.com/redislock/05-reentrant"
-	redlock "example.com/redislock/06-redlock"
-	failover "example.com/redislock/07-failover-demo"
+	saferelease "example.com/redislock/03-safe-release/production"
+	watchdog "example.com/redislock/04-watchdog/production"
+	reentrant "example.com/redislock/05-reentrant/production"
+	redlock "example.com/redislock/06-redlock/production"
+	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	saferelease "example.com/redislock/03-safe-release"
+	saferelease "example.com/redislock/03-safe-release/production"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	lock "example.com/redislock/04-watchdog"
+	lock "example.com/redislock/04-watchdog/production"
 )
 
 // newTestLocker returns a Locker that renews often, and so notices a loss quickly.

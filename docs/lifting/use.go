@@ -9,7 +9,7 @@ import (
 	"log/slog"
 	"time"
 
-	lock "example.com/redislock/04-watchdog"
+	lock "example.com/redislock/04-watchdog/production"
 )
 
 var errBusy = errors.New("the order is being processed, try again later")

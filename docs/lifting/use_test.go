@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	lock "example.com/redislock/04-watchdog"
+	lock "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	lock "example.com/redislock/07-failover-demo"
+	lock "example.com/redislock/07-failover-demo/production"
 )
 
 // raiseScript never lowers a counter. It compares strings, because Lua's numbers are exact only

@@ -8,7 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	lock "example.com/redislock/07-failover-demo"
+	lock "example.com/redislock/07-failover-demo/production"
 )
 
 const lockName = "order:1"

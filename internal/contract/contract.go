@@ -17,7 +17,7 @@
 //
 // A failing case prints its description and its timeline. To see them for passing cases:
 //
-//	go test ./03-safe-release -v -run TestContract/A1_ -timelines
+//	go test ./03-safe-release/production -v -run TestContract/A1_ -timelines
 package contract
 
 import (

@@ -9,10 +9,8 @@ import (
 	"example.com/redislock/internal/redistest"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/story"
 )
-
-var showTimelines = flag.Bool("timelines", false,
-	"with -v, print the description and timeline of passing contract cases too")
 
 // maxPrintedFailures keeps an assertion that fails in a loop from burying the timeline.
 const maxPrintedFailures = 3
@@ -49,7 +47,7 @@ func runInProcess(t *testing.T, ch locks.Chapter, all []testCase) {
 func wouldFloodOutput() bool {
 	value := func(name string) string { return flag.Lookup(name).Value.String() }
 	filtered := value("test.run") != "" || value("test.skip") != ""
-	return value("test.v") == "true" && !filtered && !*showTimelines
+	return value("test.v") == "true" && !filtered && !story.AllTimelines()
 }
 
 // runSummarized runs every case, but creates subtests only for those that fail.
@@ -159,7 +157,7 @@ func (r result) report(t *testing.T) {
 	for _, flaw := range r.flaws {
 		t.Log("known flaw:", flaw.summary)
 	}
-	if r.failed() || *showTimelines {
+	if r.failed() || story.AllTimelines() {
 		timeline.PrintReport(t, r.description, r.history, "")
 	}
 }

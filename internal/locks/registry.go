@@ -3,14 +3,14 @@ package locks
 import (
 	"slices"
 
-	naivesetnx "example.com/redislock/01-naive-setnx"
-	setnxpx "example.com/redislock/02-set-nx-px"
-	saferelease "example.com/redislock/03-safe-release"
-	watchdog "example.com/redislock/04-watchdog"
+	saferelease "example.com/redislock/03-safe-release/production"
 	"example.com/redislock/04-watchdog/fair"
-	reentrant "example.com/redislock/05-reentrant"
-	redlock "example.com/redislock/06-redlock"
-	failover "example.com/redislock/07-failover-demo"
+	watchdog "example.com/redislock/04-watchdog/production"
+	reentrant "example.com/redislock/05-reentrant/production"
+	redlock "example.com/redislock/06-redlock/production"
+	failover "example.com/redislock/07-failover-demo/production"
+	naivesetnx "example.com/redislock/internal/deprecated/01-naive-setnx"
+	setnxpx "example.com/redislock/internal/deprecated/02-set-nx-px"
 )
 
 // All lists the chapters in order, so All[n] is chapter n.

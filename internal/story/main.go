@@ -12,6 +12,12 @@ import (
 	"example.com/redislock/internal/term"
 )
 
+var timelinesFlag = flag.Bool("timelines", false,
+	"print the timeline of every scenario and, with -v, of every contract case")
+
+// AllTimelines reports whether -timelines is set.
+func AllTimelines() bool { return *timelinesFlag }
+
 // Main is the TestMain of a package with scenarios. It runs the tests, checks for leaked
 // goroutines, and prints the timelines last, so that they stay on the screen. After a failure it
 // prints nothing more: a failing scenario has printed its own timeline.
@@ -27,7 +33,8 @@ func Main(m *testing.M) {
 		os.Exit(1)
 	}
 
-	showAll := testing.Verbose() || isSet("test.run") || isSet("test.skip") || isSet("lock")
+	filtered := isSet("test.run") || isSet("test.skip") || isSet("lock")
+	showAll := testing.Verbose() || AllTimelines() || filtered
 	text := formatReport(report.sections, showAll)
 	out := os.Stdout
 	if tty, ok := openTerminal(); ok {

@@ -34,7 +34,7 @@ func runInTerminal(t *testing.T, command string) string {
 
 // The first command would normally cache the result, and the second would then print only "ok".
 func TestGoTestShowsTheRaceInATerminal(t *testing.T) {
-	assert.Regexp(t, `^ok .*\n$`, runInTerminal(t, "go test ./03-safe-release/..."))
+	assert.Regexp(t, `^(ok .*\n)+$`, runInTerminal(t, "go test ./03-safe-release/..."))
 
 	screen := runInTerminal(t, "go test ./03-safe-release")
 	assert.Regexp(t, `(?s)\n>> +DEL → 1 .*EVAL release → -1 .*\nok `, screen)

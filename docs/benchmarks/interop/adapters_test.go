@@ -13,12 +13,12 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	saferelease "example.com/redislock/03-safe-release"
-	watchdog "example.com/redislock/04-watchdog"
+	saferelease "example.com/redislock/03-safe-release/production"
 	"example.com/redislock/04-watchdog/fair"
-	reentrant "example.com/redislock/05-reentrant"
-	redlock "example.com/redislock/06-redlock"
-	failover "example.com/redislock/07-failover-demo"
+	watchdog "example.com/redislock/04-watchdog/production"
+	reentrant "example.com/redislock/05-reentrant/production"
+	redlock "example.com/redislock/06-redlock/production"
+	failover "example.com/redislock/07-failover-demo/production"
 )
 
 const (

@@ -9,6 +9,7 @@ import (
 	"example.com/redislock/internal/game"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/tools/repo"
 )
 
 // Record plays every schedule of the level and returns all its states.
@@ -43,7 +44,7 @@ func (spec LevelSpec) Record(t *testing.T) game.Level {
 	for _, row := range rows.values {
 		l.Rows = append(l.Rows, row[:])
 	}
-	l.Code, l.Spans = excerpt(t, ch.Dir, origins.values)
+	l.Code, l.Spans = excerpt(t, repo.LockerDir(ch.Dir), origins.values)
 	return l
 }
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	reentrant "example.com/redislock/05-reentrant"
+	reentrant "example.com/redislock/05-reentrant/production"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/story"
 )

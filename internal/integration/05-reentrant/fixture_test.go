@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	reentrant "example.com/redislock/05-reentrant"
+	reentrant "example.com/redislock/05-reentrant/production"
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"

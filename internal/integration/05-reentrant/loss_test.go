@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	reentrant "example.com/redislock/05-reentrant"
+	reentrant "example.com/redislock/05-reentrant/production"
 	"example.com/redislock/internal/sim"
 )
 

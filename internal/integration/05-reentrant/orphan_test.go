@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	reentrant "example.com/redislock/05-reentrant"
+	reentrant "example.com/redislock/05-reentrant/production"
 	"example.com/redislock/internal/resp"
 )
 
@@ -185,7 +185,7 @@ func TestOrphanIsRememberedAcrossAnOutage(t *testing.T) {
 // releases grow without bound. The tokens that it forgets stay listed until the key expires.
 func TestOwnerRemembersOnlyTheNewestOrphans(t *testing.T) {
 	const (
-		maxOrphans = 100 // as in 05-reentrant/owner.go
+		maxOrphans = 100 // as in 05-reentrant/production/owner.go
 		forgotten  = 3
 	)
 	withOuterLock(t, func(f *fixture) {

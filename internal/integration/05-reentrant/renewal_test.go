@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	reentrant "example.com/redislock/05-reentrant"
+	reentrant "example.com/redislock/05-reentrant/production"
 	"example.com/redislock/internal/resp"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	redlock "example.com/redislock/06-redlock"
+	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	redlock "example.com/redislock/06-redlock"
+	redlock "example.com/redislock/06-redlock/production"
 )
 
 // Acquire, renew, extend and release all return as soon as a quorum has replied.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	redlock "example.com/redislock/06-redlock"
+	redlock "example.com/redislock/06-redlock/production"
 )
 
 // The next renewal cancels the context, with a cause that distinguishes expired from stolen.

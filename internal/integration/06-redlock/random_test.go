@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	redlock "example.com/redislock/06-redlock"
+	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	redlock "example.com/redislock/06-redlock"
+	redlock "example.com/redislock/06-redlock/production"
 )
 
 // Unlock needs the hung node for its quorum and times out after two seconds. The second call

@@ -8,7 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	redlock "example.com/redislock/06-redlock"
+	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 )

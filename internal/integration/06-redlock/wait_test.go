@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	redlock "example.com/redislock/06-redlock"
+	redlock "example.com/redislock/06-redlock/production"
 )
 
 // N1 is free, so the first key to expire completes a quorum.

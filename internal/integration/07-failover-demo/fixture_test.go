@@ -11,7 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	failover "example.com/redislock/07-failover-demo"
+	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/sim"
 )
 

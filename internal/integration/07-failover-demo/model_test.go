@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// This file models the protocol of 07-failover-demo/fence.go without clocks or connections, so that
+// This file models the protocol of production/fence.go without clocks or connections, so that
 // many schedules can be searched quickly. The tests that use it are in model_search_test.go.
 //
 // In the first round, each node that grants the lock increments its counter and returns it. The

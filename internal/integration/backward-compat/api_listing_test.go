@@ -31,11 +31,14 @@ func currentAPI(t *testing.T) map[string]bool {
 }
 
 func goAPI(t *testing.T) (lines []string) {
-	for _, pattern := range []string{"0[1-9]-*", "04-watchdog/fair", "07-failover-demo/monitor"} {
+	for _, pattern := range []string{
+		"internal/deprecated/*", "0[3-9]-*/production", "04-watchdog/fair", "07-failover-demo/monitor",
+	} {
 		for name, source := range sources(t, pattern) {
 			file, err := parser.ParseFile(token.NewFileSet(), name, source, 0)
 			require.NoError(t, err)
 			dir := strings.TrimPrefix(filepath.ToSlash(filepath.Dir(name)), repoRoot)
+			dir = strings.TrimSuffix(strings.TrimPrefix(dir, "internal/deprecated/"), "/production")
 			for _, decl := range exportedDecls(file) {
 				lines = append(lines, dir+": "+decl)
 			}

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	failover "example.com/redislock/07-failover-demo"
+	failover "example.com/redislock/07-failover-demo/production"
 	old07 "example.com/redislock/internal/integration/backward-compat/testdata/released/07-failover-demo"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"

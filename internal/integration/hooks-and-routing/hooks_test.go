@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	failover "example.com/redislock/07-failover-demo"
+	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
 	"example.com/redislock/internal/resp"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	failover "example.com/redislock/07-failover-demo"
+	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/redistest"
 )
 

@@ -47,6 +47,7 @@ func TestEveryChaptersDiffStartsWithItsFix(t *testing.T) {
 		if len(d.Fix) == 0 {
 			continue
 		}
+		d.Dir, d.Base = repo.LockerDir(d.Dir), repo.LockerDir(d.Base)
 		output := diffOf(t, r, d)
 		assert.Equal(t, "+++ "+d.Dir+"/"+d.Fix[0], gosource.Lines(output)[1])
 		assert.Empty(t, term.TooWide(output))

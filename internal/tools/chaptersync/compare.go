@@ -33,7 +33,8 @@ func (f filePair) declHeading(decl string) string {
 func commonFiles() ([]filePair, error) {
 	files := slices.Clone(twins)
 	for _, d := range repo.Lineage {
-		paths, err := filepath.Glob(filepath.Join(d.Base, "*.go"))
+		base, derived := repo.LockerDir(d.Base), repo.LockerDir(d.Dir)
+		paths, err := filepath.Glob(filepath.Join(base, "*.go"))
 		if err != nil {
 			return nil, err
 		}
@@ -42,8 +43,8 @@ func commonFiles() ([]filePair, error) {
 			if name == "doc.go" || strings.HasSuffix(name, "_test.go") {
 				continue
 			}
-			if _, err := os.Stat(filepath.Join(d.Dir, name)); err == nil {
-				files = append(files, filePair{base: d.Base, derived: d.Dir, name: name})
+			if _, err := os.Stat(filepath.Join(derived, name)); err == nil {
+				files = append(files, filePair{base: base, derived: derived, name: name})
 			}
 		}
 	}

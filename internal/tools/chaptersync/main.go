@@ -22,7 +22,9 @@ import (
 const differencesFile = "internal/tools/chaptersync/differences.txt"
 
 // twins are shared files in locks that do not build on each other (see repo.Lineage).
-var twins = []filePair{{base: "04-watchdog/fair", derived: "07-failover-demo", name: "slot.go"}}
+var twins = []filePair{
+	{base: "04-watchdog/fair", derived: "07-failover-demo/production", name: "slot.go"},
+}
 
 func main() {
 	from := flag.String("from", "", "copy shared code from this `chapter`, such as 04 or fair")
@@ -72,12 +74,12 @@ func run(from string, accept bool) error {
 			textdiff.Side{Name: "now", Text: actual}))
 }
 
-// findChapter returns the directory of a chapter such as "04" or "fair".
+// findChapter returns the directory with the shared code of a chapter such as "04" or "fair".
 func findChapter(name string) (string, error) {
 	for _, d := range repo.Lineage {
 		for _, dir := range []string{d.Base, d.Dir} {
 			if short, _, _ := strings.Cut(filepath.Base(dir), "-"); short == name {
-				return dir, nil
+				return repo.LockerDir(dir), nil
 			}
 		}
 	}

@@ -21,23 +21,25 @@ func TestChaptersAreInSync(t *testing.T) {
 
 func TestSyncCopiesSharedCode(t *testing.T) {
 	chdirToCopy(t)
-	edit(t, "05-reentrant/timeout.go", "// contextErr is", "// contextErr is EDITED")
-	edit(t, "05-reentrant/wait.go", "// waitState", "const added = 1\n\n// waitState")
+	edit(t, "05-reentrant/production/timeout.go", "// contextErr is", "// contextErr is EDITED")
+	edit(t, "05-reentrant/production/wait.go", "// waitState", "const added = 1\n\n// waitState")
 	require.ErrorContains(t, run("", false), "EDITED")
 
 	require.NoError(t, run("05", false))
-	assert.Contains(t, repotest.ReadFile(t, "01-naive-setnx/timeout.go"), "EDITED")
-	assert.NotContains(t, repotest.ReadFile(t, "01-naive-setnx/timeout.go"), "inFuture")
-	assert.Contains(t, repotest.ReadFile(t, "07-failover-demo/wait.go"), "const added")
-	assert.Contains(t, repotest.ReadFile(t, "07-failover-demo/wait.go"), "package failover")
+	const oldest = "internal/deprecated/01-naive-setnx/timeout.go"
+	assert.Contains(t, repotest.ReadFile(t, oldest), "EDITED")
+	assert.NotContains(t, repotest.ReadFile(t, oldest), "inFuture")
+	newest := repotest.ReadFile(t, "07-failover-demo/production/wait.go")
+	assert.Contains(t, newest, "const added")
+	assert.Contains(t, newest, "package failover")
 }
 
 func TestSyncReportsChangeThatItCannotCopy(t *testing.T) {
 	chdirToCopy(t)
-	edit(t, "05-reentrant/scripts.go", "depth > 1", "depth > 2")
+	edit(t, "05-reentrant/production/scripts.go", "depth > 1", "depth > 2")
 
 	assert.ErrorContains(t, run("05", false), "depth > 2")
-	assert.NotContains(t, repotest.ReadFile(t, "04-watchdog/scripts.go"), "depth")
+	assert.NotContains(t, repotest.ReadFile(t, "04-watchdog/production/scripts.go"), "depth")
 	assert.NoError(t, run("", true))
 	assert.NoError(t, run("", false))
 	assert.ErrorContains(t, run("99", false), "unknown chapter")
@@ -57,7 +59,7 @@ func chdirToCopy(t *testing.T) {
 	dirs, err := filepath.Glob("[0-9][0-9]-*")
 	require.NoError(t, err)
 	root := t.TempDir()
-	for _, dir := range append(dirs, filepath.Dir(differencesFile)) {
+	for _, dir := range append(dirs, "internal/deprecated", filepath.Dir(differencesFile)) {
 		require.NoError(t, os.CopyFS(filepath.Join(root, dir), os.DirFS(dir)))
 	}
 	t.Chdir(root)

@@ -38,7 +38,7 @@ var (
 // bundle is the set of files to install, already adapted to their destination.
 type bundle struct {
 	files       gosource.Files
-	sourceDir   string // "04-watchdog"
+	sourceDir   string // "04-watchdog/production"
 	packageName string
 	multiNode   bool // New takes a slice of clients
 	withMonitor bool

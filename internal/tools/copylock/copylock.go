@@ -69,5 +69,5 @@ func lockDir(r *repo.Repo, lock string) (string, error) {
 	if ch.Number < "03" {
 		return "", fmt.Errorf("lock %s is deliberately flawed: copy 03 or a later one", ch.Number)
 	}
-	return ch.Dir, nil
+	return repo.LockerDir(ch.Dir), nil
 }

@@ -26,12 +26,12 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	r := repotest.New(t, gosource.Files{
 		"LICENSE": "MIT License\n",
-		"03-three/lock.go": "// Package three is a lock.\npackage three\n\n" +
+		"03-three/production/lock.go": "// Package three is a lock.\npackage three\n\n" +
 			"func New(nodes []int) {}\n",
-		"03-three/options.go": "package three\n\ntype Option int\n",
-		"03-three/lock_test.go": "package three_test\n\n" +
-			"import \"example.com/redislock/03-three\"\n",
-		"03-three/race_test.go": "package three_test\n",
+		"03-three/production/options.go": "package three\n\ntype Option int\n",
+		"03-three/production/lock_test.go": "package three_test\n\n" +
+			"import \"example.com/redislock/03-three/production\"\n",
+		"03-three/production/race_test.go": "package three_test\n",
 
 		monitorDir + "/hook_test.go": "package monitor\n",
 		monitorDir + "/audit/main.go": "package main\n\n" +
@@ -74,7 +74,7 @@ func TestFirstCopy(t *testing.T) {
 	f.write("LICENSE", "the user's licence")
 	out := f.mustLift(Options{Package: "mine"})
 
-	assert.Equal(t, "// Copied from example.com/redislock/03-three, commit unknown. "+
+	assert.Equal(t, "// Copied from example.com/redislock/03-three/production, commit unknown. "+
 		"See LICENSE.redislock.\n\n"+
 		"// Package mine is a lock.\npackage mine\n\nfunc New(nodes []int) {}\n", f.read("lock.go"))
 	assert.Contains(t, f.read("lock_test.go"),
@@ -171,7 +171,8 @@ func TestCommitNotesUncommittedChanges(t *testing.T) {
 		require.NoError(t, err)
 		require.Zero(t, status, output)
 	}
-	require.NoError(t, gosource.Files{"03-three/options.go": "edited"}.Write(r.Root))
-	assert.Regexp(t, `^[0-9a-f]+$`, commit(r, "03-three", []string{"lock.go"}))
-	assert.Regexp(t, `^[0-9a-f]+ with changes$`, commit(r, "03-three", []string{"options.go"}))
+	require.NoError(t, gosource.Files{"03-three/production/options.go": "edited"}.Write(r.Root))
+	const dir = "03-three/production"
+	assert.Regexp(t, `^[0-9a-f]+$`, commit(r, dir, []string{"lock.go"}))
+	assert.Regexp(t, `^[0-9a-f]+ with changes$`, commit(r, dir, []string{"options.go"}))
 }

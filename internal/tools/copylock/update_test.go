@@ -30,7 +30,8 @@ func TestUnmodifiedFilesNeedNoBackup(t *testing.T) {
 	for _, name := range []string{"options.go", manifestFile} { // as git checks out on Windows
 		f.write(name, strings.ReplaceAll(f.read(name), "\n", "\r\n"))
 	}
-	require.NoError(t, os.Rename(f.repo.Path("03-three/options.go"), f.repo.Path("03-three/opt.go")))
+	source := f.repo.Path("03-three/production")
+	require.NoError(t, os.Rename(source+"/options.go", source+"/opt.go"))
 
 	out := f.mustLift(Options{Force: true})
 	assert.Contains(t, out, "Removed these files of the previous copy:\n  options.go\n")
@@ -49,7 +50,7 @@ func TestEveryOwnOrEditedFileIsBackedUp(t *testing.T) {
 
 	edited := f.read("options.go") + "// edited\n"
 	f.write("options.go", edited)
-	require.NoError(t, os.Remove(f.repo.Path("03-three/options.go")))
+	require.NoError(t, os.Remove(f.repo.Path("03-three/production/options.go")))
 	f.mustLift(Options{Force: true})
 
 	assert.Equal(t, own, f.read("_lift-backup/1/options.go"))

@@ -20,7 +20,7 @@ var (
 	faultID       = regexp.MustCompile(`[A-Z]\d+`)
 	coversComment = regexp.MustCompile(`(?m)^// Covers (.*) in docs/faults\.md\.$`)
 	contractCase  = regexp.MustCompile(`"((?:[A-Z]\d+_)+)([\w']+)"`)
-	chapterDir    = regexp.MustCompile(`^(\d\d)-[^/]+$`)
+	chapterDir    = regexp.MustCompile(`^(\d\d)-[^/]+(/production)?$`)
 )
 
 const contractDir = "internal/contract"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	failover "example.com/redislock/07-failover-demo"
+	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/locks"
 )
 

@@ -103,7 +103,7 @@ func Show(r *repo.Repo, ch repo.Chapter, n int, out io.Writer, pen term.Pen) err
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(out, pen.Bold(m.Decl+" in "+ch.Dir+"/"+mutant.File))
+	fmt.Fprintln(out, pen.Bold(m.Decl+" in "+ch.CodeDir+"/"+mutant.File))
 	textdiff.Render(out, mutant.Diff, pen)
 
 	result, err := testWith(r, ch, mutant.Code, gotest.RunFlag(m.Fails[0]))

@@ -40,7 +40,7 @@ type Mutant struct {
 	Diff string // the changed lines, with a little context
 }
 
-func listFile(ch repo.Chapter) string { return ch.Dir + "/testdata/mutations.txt" }
+func listFile(ch repo.Chapter) string { return ch.CodeDir + "/testdata/mutations.txt" }
 
 // List reads a chapter's mutations.
 func List(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {

@@ -30,7 +30,8 @@ func testWith(
 	// -short skips the comparison with recorded timelines, which fails for harmless changes too.
 	erase := term.Progress("compiling and running the tests ...")
 	result, err := gotest.Run(r, repo.CleanEnv(),
-		"-overlay", overlay, "-vet=off", "-short", "-timeout=3m", runFlag, "./"+ch.Dir)
+		"-overlay", overlay, "-vet=off", "-short", "-timeout=3m", runFlag,
+		"./"+ch.CodeDir, "./"+ch.Dir) // The scenarios are in the chapter's folder.
 	erase()
 	if err != nil {
 		return gotest.Result{}, err
@@ -41,7 +42,7 @@ func testWith(
 		}
 		return gotest.Result{}, fmt.Errorf("go test did not start:\n%s", result.Output)
 	}
-	result.Output = strings.ReplaceAll(result.Output, dir+string(filepath.Separator), ch.Dir+"/")
+	result.Output = strings.ReplaceAll(result.Output, dir+string(filepath.Separator), ch.CodeDir+"/")
 	return result, nil
 }
 
@@ -52,10 +53,10 @@ func writeOverlay(dir string, r *repo.Repo, ch repo.Chapter, code gosource.Files
 	}
 	replace := map[string]string{}
 	for name := range ch.Code {
-		replace[r.Path(ch.Dir+"/"+name)] = "" // an empty path hides the file
+		replace[r.Path(ch.CodeDir+"/"+name)] = "" // an empty path hides the file
 	}
 	for name := range code {
-		replace[r.Path(ch.Dir+"/"+name)] = filepath.Join(dir, name)
+		replace[r.Path(ch.CodeDir+"/"+name)] = filepath.Join(dir, name)
 	}
 	config, err := json.Marshal(map[string]map[string]string{"Replace": replace})
 	if err != nil {

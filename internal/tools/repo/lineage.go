@@ -29,3 +29,16 @@ func DerivationOf(dir string) (Derivation, bool) {
 	}
 	return Lineage[i], true
 }
+
+// LockerDir returns the package that has a lock's Locker type. From chapter 03 on, that is the
+// production lock.
+func LockerDir(dir string) string {
+	switch {
+	case dir == "04-watchdog/fair":
+		return dir
+	case dir < "03":
+		return "internal/deprecated/" + dir
+	default:
+		return dir + "/production"
+	}
+}

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"strings"
 
@@ -25,30 +24,33 @@ type Repo struct {
 	Chapters []Chapter
 }
 
-// Chapter is a numbered directory that contains a lock.go.
+// Chapter is a numbered directory.
 type Chapter struct {
 	Number    string         // "03"
 	Dir       string         // "03-safe-release"
 	Previous  string         // the previous lock's number; "00", a local mutex, for the first
-	Code      gosource.Files // the package without its tests
+	CodeDir   string         // the package that make mutate changes
+	Code      gosource.Files // that package without its tests
 	Scenarios []Scenario
 }
 
 // Load reads the repository at root.
 func Load(root string) (*Repo, error) {
-	lockFiles, err := fs.Glob(os.DirFS(root), "[0-9][0-9]-*/lock.go")
+	dirs, err := fs.Glob(os.DirFS(root), "[0-9][0-9]-*")
 	if err != nil {
 		return nil, err
 	}
-	if len(lockFiles) == 0 {
+	if len(dirs) == 0 {
 		return nil, fmt.Errorf("%s has no chapters, such as 01-naive-setnx/lock.go", root)
 	}
 	r := &Repo{Root: root}
 	previous := "00"
-	for _, lockFile := range lockFiles {
-		dir := path.Dir(lockFile)
-		ch := Chapter{Number: dir[:2], Dir: dir, Previous: previous}
-		if ch.Code, err = gosource.ReadPackage(r.Path(dir)); err != nil {
+	for _, dir := range dirs {
+		ch := Chapter{Number: dir[:2], Dir: dir, Previous: previous, CodeDir: dir}
+		if _, err := os.Stat(r.Path(LockerDir(dir))); err == nil {
+			ch.CodeDir = LockerDir(dir)
+		}
+		if ch.Code, err = gosource.ReadPackage(r.Path(ch.CodeDir)); err != nil {
 			return nil, err
 		}
 		if ch.Scenarios, err = r.readScenarios(dir); err != nil {

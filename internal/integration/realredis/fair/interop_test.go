@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	watchdog "example.com/redislock/04-watchdog"
 	"example.com/redislock/04-watchdog/fair"
+	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/07-failover-demo/monitor"
 	"example.com/redislock/internal/redistest"
 )
