@@ -1,0 +1,77 @@
+// Package naivesetnx is chapter 1: a lock that is one Redis key, created with SETNX (set if
+// it does not exist).
+//
+// It has two deliberate bugs, which chapter 2 fixes. Do not use it.
+package naivesetnx
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	mathrand "math/rand/v2"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// Acquire makes one attempt to acquire the lock. A busy lock is not an error.
+func Acquire(ctx context.Context, rdb redis.UniversalClient, key string,
+	ttl time.Duration) (acquired bool, err error) {
+	if err := checkTTL(ttl); err != nil {
+		return false, err
+	}
+	acquired, err = rdb.Do(ctx, "SETNX", key, "locked").Bool()
+	if err != nil || !acquired {
+		return false, err
+	}
+	// Bug: the key has no TTL yet, so a crash here blocks every client forever.
+	err = rdb.PExpire(ctx, key, ttl).Err()
+	return err == nil, err
+}
+
+// Release releases the lock.
+func Release(ctx context.Context, rdb redis.UniversalClient, key string) error {
+	// Bug: if our key has expired, this deletes the next holder's.
+	return rdb.Del(ctx, key).Err()
+}
+
+// Do waits for the named lock until ctx is done, runs work and releases the lock.
+func Do(ctx context.Context, rdb redis.UniversalClient, name string, ttl time.Duration,
+	work func(context.Context) error) (err error) {
+	key := "lock:" + name
+	err = retry(ctx, func() (acquired bool, err error) {
+		return Acquire(ctx, rdb, key, ttl)
+	})
+	if err != nil {
+		return err
+	}
+	defer func() {
+		// Release even if ctx has been cancelled.
+		releaseErr := Release(context.WithoutCancel(ctx), rdb, key)
+		err = errors.Join(err, releaseErr)
+	}()
+	return work(ctx)
+}
+
+// retry calls attempt while the lock is busy, until ctx is done. The delay grows exponentially
+// and has jitter, so that waiters do not all retry together.
+func retry(ctx context.Context, attempt func() (acquired bool, err error)) error {
+	for delay := 10 * time.Millisecond; ; delay = min(2*delay, 500*time.Millisecond) {
+		if acquired, err := attempt(); acquired || err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(delay/2 + mathrand.N(delay/2)):
+		}
+	}
+}
+
+// checkTTL rejects a TTL that is too short to work with, such as 30, which is 30 nanoseconds.
+func checkTTL(ttl time.Duration) error {
+	if ttl < 10*time.Millisecond {
+		return fmt.Errorf("TTL %v is too short: the minimum is 10ms", ttl)
+	}
+	return nil
+}

@@ -1,0 +1,240 @@
+// Package failover is chapter 7: a Redlock that gives each holder a higher number than the last,
+// its fencing token. The storage (storage.go) uses it to reject a paused holder's stale write.
+//
+// On one Redis, acquireScript is the whole recipe: SET NX PX and INCR in one script.
+package failover
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	mathrand "math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// ErrLost means that the work ran, but may not have held the lock to the end.
+var ErrLost = errors.New("lock lost")
+
+var errLateReply = errors.New("the lease ran out before Redis replied")
+
+// nodeTimeout keeps a hung node from using up the lease. Choose a TTL ten times as long, or more.
+const nodeTimeout = 250 * time.Millisecond
+
+// broadcast runs a script on all nodes in parallel, and returns the positive replies: the votes.
+// It returns an error if no majority replied, because that is an outage and not a busy lock.
+func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string,
+	keys []string, args ...any) (votes []int64, err error) {
+	if len(nodes) == 0 {
+		return nil, errors.New("the list of Redis nodes is empty")
+	}
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	// Once sent, wait even if ctx is cancelled, or the release could overtake the acquire.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), nodeTimeout)
+	defer cancel()
+	replies := make(chan *redis.Cmd, len(nodes)) // Buffered, so that a late reply does not block.
+	for _, node := range nodes {
+		go func() { replies <- node.Eval(ctx, script, keys, args...) }()
+	}
+
+	var errs []error
+	for range nodes {
+		select {
+		case <-ctx.Done(): // By default, go-redis ignores ctx while it waits for a reply.
+			errs = append(errs, ctx.Err())
+		case reply := <-replies:
+			if vote, err := reply.Int64(); err != nil {
+				errs = append(errs, err)
+			} else if vote > 0 {
+				votes = append(votes, vote)
+			}
+		}
+	}
+	if len(nodes)-len(errs) < quorum(nodes) {
+		// Not %w: a node's timeout must not look like the end of the caller's wait.
+		return nil, fmt.Errorf("no quorum: %d of %d nodes failed: %v", len(errs), len(nodes), errs)
+	}
+	return votes, nil
+}
+
+// quorum is the size of a majority. Any two majorities share a node, so only one client has one.
+func quorum(nodes []redis.UniversalClient) int {
+	return len(nodes)/2 + 1
+}
+
+// acquireScript is an idempotent SET NX PX that also counts the node's acquisitions. The counter
+// has no TTL, because it must never restart.
+const acquireScript = `-- acquire: the counter, or 0 if busy
+local key, counter, token, ttl = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
+if redis.call('SET', key, token, 'NX', 'PX', ttl) then return redis.call('INCR', counter) end
+if redis.call('GET', key) == token then return tonumber(redis.call('GET', counter)) end
+return 0`
+
+// settleScript raises the node's counter to the fencing token. The next holder's majority includes
+// a node that has done so, and therefore gets a higher one. A counter that is already higher may
+// mean that a later holder has come and gone, so the node refuses.
+const settleScript = `-- settle: 1 stored, 0 refused
+local key, counter, token, fence = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
+if redis.call('GET', key) ~= token then return 0 end
+if tonumber(redis.call('GET', counter)) > tonumber(fence) then return 0 end
+redis.call('SET', counter, fence)
+return 1`
+
+// A Grant is a successful acquisition.
+type Grant struct {
+	Fence    int64     // the fencing token, higher than that of every earlier holder
+	Deadline time.Time // when the holder must stop, unless it renews
+}
+
+// Acquire makes one attempt to acquire the lock on a majority of the nodes. The token must be new
+// for each attempt. The nodes' counters can differ, so the highest becomes the fencing token, and
+// a second round stores it on a majority.
+func Acquire(ctx context.Context, nodes []redis.UniversalClient, key, token string,
+	ttl time.Duration) (grant Grant, acquired bool, err error) {
+	if err := checkTTL(ttl); err != nil {
+		return Grant{}, false, err
+	}
+	if strings.Contains(key, "}") {
+		return Grant{}, false, fmt.Errorf("key %q must not contain a closing brace", key)
+	}
+	keys := []string{key, "fence:{" + key + "}"} // The braces put both in one Redis Cluster slot.
+	grant.Deadline = validUntil(time.Now(), ttl)
+	votes, err := broadcast(ctx, nodes, acquireScript, keys, token, ttl.Milliseconds())
+	if len(votes) >= quorum(nodes) {
+		grant.Fence = slices.Max(votes)
+		votes, err = broadcast(ctx, nodes, settleScript, keys, token, grant.Fence)
+	}
+	if err == nil && !time.Now().Before(grant.Deadline) {
+		err = errLateReply
+	}
+	if err != nil || len(votes) < quorum(nodes) {
+		// Undo a partial acquire. If that fails too, the keys expire.
+		_, _ = Release(context.WithoutCancel(ctx), nodes, key, token)
+		return Grant{}, false, err
+	}
+	return grant, true, nil
+}
+
+// releaseScript is an atomic compare-and-delete: Redis runs nothing between its GET and its DEL.
+const releaseScript = `-- release: 1 released, 0 not held
+local key, token = KEYS[1], ARGV[1]
+if redis.call('GET', key) ~= token then return 0 end
+return redis.call('DEL', key)`
+
+// Release releases the lock on every node, because one that did not reply may still have the key.
+func Release(ctx context.Context, nodes []redis.UniversalClient,
+	key, token string) (released bool, err error) {
+	votes, err := broadcast(ctx, nodes, releaseScript, []string{key}, token)
+	return len(votes) >= quorum(nodes), err
+}
+
+// renewScript is an atomic compare-and-expire. A bare PEXPIRE could extend another client's lock.
+const renewScript = `-- renew: 1 renewed, 0 not held
+local key, token, ttl = KEYS[1], ARGV[1], ARGV[2]
+if redis.call('GET', key) ~= token then return 0 end
+return redis.call('PEXPIRE', key, ttl)`
+
+// Renew resets the lock's TTL if token still holds it on a majority of the nodes.
+func Renew(ctx context.Context, nodes []redis.UniversalClient, key, token string,
+	ttl time.Duration) (renewed bool, err error) {
+	if err := checkTTL(ttl); err != nil {
+		return false, err
+	}
+	votes, err := broadcast(ctx, nodes, renewScript, []string{key}, token, ttl.Milliseconds())
+	return len(votes) >= quorum(nodes), err
+}
+
+// validUntil returns the time at which the holder must stop, given when it sent the command that
+// set the TTL. Redis cannot have started the TTL earlier. The margin allows for clock drift.
+func validUntil(sent time.Time, ttl time.Duration) time.Time {
+	return sent.Add(ttl - ttl/100 - 2*time.Millisecond)
+}
+
+// Watch renews a lock that is valid until deadline, until ctx is done. The returned context is
+// cancelled with ErrLost when a renewal is refused, or just before the lease would run out.
+func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string,
+	deadline time.Time, ttl time.Duration) context.Context {
+	held, cancel := context.WithCancelCause(ctx)
+	// A timer enforces the deadline, because the loop below can block in a call to Redis.
+	expiry := time.AfterFunc(time.Until(deadline), func() { cancel(ErrLost) })
+	go func() {
+		defer expiry.Stop()
+		for {
+			select {
+			case <-held.Done():
+				return
+			case <-time.After(ttl / 3):
+			}
+			sent := time.Now()
+			renewed, err := Renew(held, nodes, key, token, ttl)
+			switch {
+			case err != nil: // The outcome is unknown, so keep the old deadline and try again.
+			case renewed:
+				expiry.Reset(time.Until(validUntil(sent, ttl)))
+			default:
+				cancel(ErrLost)
+			}
+		}
+	}()
+	return held
+}
+
+// Do waits for the named lock until ctx is done, runs work and releases the lock. If the lock is
+// lost, it cancels the work's context and returns ErrLost. The work must pass fence to the storage.
+func Do(ctx context.Context, nodes []redis.UniversalClient, name string, ttl time.Duration,
+	work func(ctx context.Context, fence int64) error) (err error) {
+	key := "lock:" + name
+	var token string
+	var grant Grant
+	err = retry(ctx, func() (acquired bool, err error) {
+		token = rand.Text()
+		grant, acquired, err = Acquire(ctx, nodes, key, token, ttl)
+		return acquired, err
+	})
+	if err != nil {
+		return err
+	}
+	// Renew until the work returns, even if ctx is cancelled: the work may take a while to stop.
+	watchCtx, stopWatching := context.WithCancel(context.WithoutCancel(ctx))
+	held := Watch(watchCtx, nodes, key, token, grant.Deadline, ttl)
+	workCtx, stopWork := context.WithCancelCause(ctx)
+	context.AfterFunc(held, func() { stopWork(context.Cause(held)) })
+	defer func() {
+		stopWatching()
+		// Release even if ctx has been cancelled.
+		released, releaseErr := Release(context.WithoutCancel(ctx), nodes, key, token)
+		if !released || errors.Is(context.Cause(held), ErrLost) {
+			err = errors.Join(err, ErrLost, releaseErr)
+		}
+	}()
+	return work(workCtx, grant.Fence)
+}
+
+// retry calls attempt while the lock is busy, until ctx is done. The delay grows exponentially
+// and has jitter, so that waiters do not all retry together.
+func retry(ctx context.Context, attempt func() (acquired bool, err error)) error {
+	for delay := 10 * time.Millisecond; ; delay = min(2*delay, 500*time.Millisecond) {
+		if acquired, err := attempt(); acquired || err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(delay/2 + mathrand.N(delay/2)):
+		}
+	}
+}
+
+// checkTTL rejects a TTL that is too short to work with, such as 30, which is 30 nanoseconds.
+func checkTTL(ttl time.Duration) error {
+	if ttl < 10*time.Millisecond {
+		return fmt.Errorf("TTL %v is too short: the minimum is 10ms", ttl)
+	}
+	return nil
+}

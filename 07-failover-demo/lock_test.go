@@ -1,0 +1,511 @@
+// These tests need only miniredis, an in-process Redis, so the same techniques work for any lock.
+// Its keys expire only when a test calls FastForward. Package synctest gives the client a virtual
+// clock, and a go-redis hook injects a fault at an exact command (see intercept).
+
+package failover_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/alicebob/miniredis/v2"
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	failover "example.com/redislock/07-failover-demo"
+)
+
+const (
+	name = "order:1"
+	key  = "lock:order:1"
+	ttl  = 30 * time.Second
+
+	counterKey = "fence:{lock:order:1}"
+)
+
+func TestAcquireExcludesOthersUntilRelease(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		_, acquired, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
+		require.NoError(t, err)
+		assert.True(t, acquired)
+
+		_, acquired, err = failover.Acquire(t.Context(), nodes, key, "B", ttl)
+		require.NoError(t, err, "a busy lock is not an error")
+		assert.False(t, acquired)
+
+		released, err := failover.Release(t.Context(), nodes, key, "B")
+		require.NoError(t, err)
+		assert.False(t, released, "only the holder can release")
+
+		released, err = failover.Release(t.Context(), nodes, key, "A")
+		require.NoError(t, err)
+		assert.True(t, released)
+		assert.Zero(t, countKeys(servers))
+	})
+}
+
+// After a lost reply, go-redis sends the same command again.
+func TestAcquireIsIdempotent(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		for range 2 {
+			grant, acquired, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
+			require.NoError(t, err)
+			assert.True(t, acquired)
+			assert.EqualValues(t, 1, grant.Fence)
+		}
+		for _, server := range servers {
+			assert.Equal(t, ttl, server.TTL(key))
+		}
+
+		_, err := failover.Release(t.Context(), nodes, key, "A")
+		require.NoError(t, err)
+		assert.Zero(t, countKeys(servers), "one release is enough")
+	})
+}
+
+func TestShortTTLIsRejected(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		for _, short := range []time.Duration{-time.Second, 0, 30, 9 * time.Millisecond} {
+			err := failover.Do(t.Context(), nodes, name, short, mustNotRun(t))
+			assert.ErrorContains(t, err, "too short")
+		}
+
+		_, _, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
+		require.NoError(t, err)
+		_, err = failover.Renew(t.Context(), nodes, key, "A", 0)
+		assert.ErrorContains(t, err, "too short")
+		assert.Equal(t, 3, countKeys(servers))
+	})
+}
+
+func TestDoWaitsForTheHolder(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		_, _, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
+		require.NoError(t, err)
+		start := time.Now()
+		time.AfterFunc(time.Minute, func() {
+			for _, server := range servers {
+				server.Del(key)
+			}
+		})
+
+		err = failover.Do(t.Context(), nodes, name, ttl, func(context.Context, int64) error {
+			assert.WithinRange(t, time.Now(), start.Add(time.Minute), start.Add(61*time.Second))
+			assert.Equal(t, 3, countKeys(servers))
+			return assert.AnError
+		})
+		assert.ErrorIs(t, err, assert.AnError, "the work's error")
+		assert.Zero(t, countKeys(servers))
+	})
+}
+
+func TestDoStopsWaitingAtContextDeadline(t *testing.T) {
+	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		_, _, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
+		require.NoError(t, err)
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		err = failover.Do(ctx, nodes, name, ttl, mustNotRun(t))
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+	})
+}
+
+func TestDoReleasesAfterPanic(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		assert.PanicsWithValue(t, "boom", func() {
+			_ = failover.Do(t.Context(), nodes, name, ttl, func(context.Context, int64) error {
+				panic("boom")
+			})
+		})
+		assert.Zero(t, countKeys(servers))
+	})
+}
+
+func TestDoReportsAFailedRelease(t *testing.T) {
+	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		for _, rdb := range nodes {
+			intercept(t, rdb, "-- release", func(func() error) error { return io.EOF })
+		}
+		err := failover.Do(t.Context(), nodes, name, ttl, func(context.Context, int64) error {
+			return nil
+		})
+		assert.ErrorContains(t, err, "EOF")
+		assert.ErrorIs(t, err, failover.ErrLost, "nothing confirms that the lock was still held")
+	})
+}
+
+func TestDoReportsAnExpiredKey(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		err := failover.Do(t.Context(), nodes, name, ttl, func(context.Context, int64) error {
+			for _, server := range servers {
+				server.FastForward(ttl)
+			}
+			return nil
+		})
+		assert.ErrorIs(t, err, failover.ErrLost)
+	})
+}
+
+// With a reused token, an attempt could find an earlier attempt's key, and assume a full TTL.
+func TestDoUsesANewTokenForEachAttempt(t *testing.T) {
+	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		_, _, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
+		require.NoError(t, err)
+		var tokens []string
+		nodes[0].AddHook(hook(func(cmd redis.Cmder, send func() error) error {
+			if strings.Contains(cmd.String(), "-- acquire") {
+				token := fmt.Sprint(cmd.Args()[5])
+				assert.NotContains(t, tokens, token)
+				tokens = append(tokens, token)
+			}
+			return send()
+		}))
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		assert.Error(t, failover.Do(ctx, nodes, name, ttl, mustNotRun(t)))
+		assert.Greater(t, len(tokens), 1)
+	})
+}
+
+// The key may have expired by then. Reporting a busy lock would hide the outage.
+func TestLateReplyIsAnError(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		const shortTTL = 100 * time.Millisecond
+		intercept(t, nodes[0], "-- acquire", func(send func() error) error {
+			defer time.Sleep(shortTTL)
+			return send()
+		})
+		err := failover.Do(t.Context(), nodes, name, shortTTL, mustNotRun(t))
+		assert.Zero(t, countKeys(servers))
+		assert.ErrorContains(t, err, "the lease ran out")
+	})
+}
+
+func TestRenewLeavesAnotherClientsLockAlone(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		_, _, err := failover.Acquire(t.Context(), nodes, key, "B", ttl)
+		require.NoError(t, err)
+
+		renewed, err := failover.Renew(t.Context(), nodes, key, "A", time.Hour)
+		require.NoError(t, err)
+		assert.False(t, renewed)
+		for _, server := range servers {
+			assert.Equal(t, ttl, server.TTL(key))
+		}
+	})
+}
+
+func TestRefusedRenewalCancelsTheWork(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		err := failover.Do(t.Context(), nodes, name, ttl, func(ctx context.Context, _ int64) error {
+			for _, server := range servers {
+				server.Del(key)
+			}
+			elapse(servers, ttl/3)
+			assert.ErrorIs(t, context.Cause(ctx), failover.ErrLost)
+			return nil
+		})
+		assert.ErrorIs(t, err, failover.ErrLost)
+	})
+}
+
+func TestOneFailedRenewalIsNotALoss(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		err := failover.Do(t.Context(), nodes, name, ttl, func(ctx context.Context, _ int64) error {
+			for _, server := range servers {
+				server.SetError("ERR out of order")
+			}
+			elapse(servers, ttl/2)
+			for _, server := range servers {
+				server.SetError("")
+			}
+			elapse(servers, 2*ttl)
+			return ctx.Err()
+		})
+		assert.NoError(t, err)
+	})
+}
+
+func TestWorkIsCancelledBeforeTheKeyCanExpire(t *testing.T) {
+	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		for _, rdb := range nodes {
+			intercept(t, rdb, "-- renew", func(func() error) error {
+				<-t.Context().Done() // Redis hangs.
+				return io.EOF
+			})
+		}
+		start := time.Now()
+		err := failover.Do(t.Context(), nodes, name, ttl, func(ctx context.Context, _ int64) error {
+			<-ctx.Done()
+			assert.Equal(t, 29698*time.Millisecond, time.Since(start), "the TTL less 1% and 2 ms")
+			return nil
+		})
+		assert.ErrorIs(t, err, failover.ErrLost, "even though the release found the key")
+	})
+}
+
+func TestDeadlineCountsFromWhenTheRenewalWasSent(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		for _, rdb := range nodes {
+			intercept(t, rdb, "-- renew", func(send func() error) error {
+				defer time.Sleep(200 * time.Millisecond) // The reply is slow.
+				return send()
+			})
+		}
+		start := time.Now()
+		err := failover.Do(t.Context(), nodes, name, ttl, func(ctx context.Context, _ int64) error {
+			elapse(servers, ttl/2) // One renewal is sent, at 10 s.
+			for _, server := range servers {
+				server.SetError("ERR out of order")
+			}
+			<-ctx.Done()
+			assert.Equal(t, 39698*time.Millisecond, time.Since(start))
+			return nil
+		})
+		assert.ErrorIs(t, err, failover.ErrLost)
+	})
+}
+
+func TestCancelledWorkKeepsTheLockUntilItReturns(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		ctx, cancel := context.WithCancel(t.Context())
+		err := failover.Do(ctx, nodes, name, ttl, func(ctx context.Context, _ int64) error {
+			cancel()
+			assert.ErrorIs(t, ctx.Err(), context.Canceled)
+			elapse(servers, 2*ttl) // The work is slow to stop.
+			assert.Equal(t, 3, countKeys(servers))
+			return nil
+		})
+		assert.NoError(t, err)
+		assert.Zero(t, countKeys(servers))
+	})
+}
+
+func TestEmptyListOfNodesIsRejected(t *testing.T) {
+	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, _ []redis.UniversalClient) {
+		err := failover.Do(t.Context(), nil, name, ttl, mustNotRun(t))
+		assert.ErrorContains(t, err, "list of Redis nodes is empty")
+	})
+}
+
+func TestCancelledContextAcquiresNothing(t *testing.T) {
+	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		assert.ErrorIs(t, failover.Do(ctx, nodes, name, ttl, mustNotRun(t)), context.Canceled)
+	})
+}
+
+func TestMinorityIsReleasedAgain(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		require.NoError(t, servers[0].Set(key, "B"))
+		require.NoError(t, servers[1].Set(key, "B"))
+
+		_, acquired, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
+		require.NoError(t, err)
+		assert.False(t, acquired)
+		assert.False(t, servers[2].Exists(key))
+	})
+}
+
+func TestMajorityDownIsAnOutageAndNotABusyLock(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		servers[0].SetError("ERR out of order")
+		intercept(t, nodes[1], "eval", func(func() error) error {
+			<-t.Context().Done() // The node hangs.
+			return io.EOF
+		})
+		err := failover.Do(t.Context(), nodes, name, ttl, mustNotRun(t))
+		assert.ErrorContains(t, err, "2 of 3 nodes failed")
+		assert.NotErrorIs(t, err, context.DeadlineExceeded, "the caller's wait has not timed out")
+		assert.Zero(t, countKeys(servers))
+	})
+}
+
+// With its default options, go-redis ignores the context while it waits for a reply.
+func TestHungNodeDelaysButDoesNotBlock(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		intercept(t, nodes[0], "eval", func(func() error) error {
+			<-t.Context().Done()
+			return io.EOF
+		})
+		start := time.Now()
+		err := failover.Do(t.Context(), nodes, name, ttl, func(ctx context.Context, _ int64) error {
+			assert.Equal(t, 500*time.Millisecond, time.Since(start), "two rounds")
+			elapse(servers, 2*ttl)
+			return ctx.Err()
+		})
+		assert.NoError(t, err)
+	})
+}
+
+// The second holder cannot reach the node that had counted to 5, so it relies on the settle round.
+func TestFenceIncreasesWhicheverNodeIsDown(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		require.NoError(t, servers[0].Set(counterKey, "5"))
+		var fences []int64
+		for _, down := range []int{2, 0, 1} {
+			servers[down].SetError("ERR out of order")
+			err := failover.Do(t.Context(), nodes, name, ttl, func(_ context.Context, f int64) error {
+				fences = append(fences, f)
+				return nil
+			})
+			require.NoError(t, err)
+			servers[down].SetError("")
+			elapse(servers, 2*ttl) // The counters must outlive the lock.
+		}
+		assert.Equal(t, []int64{6, 7, 8}, fences)
+	})
+}
+
+// A node that has lost the key could otherwise accept one fencing token from two clients.
+func TestSettleNeedsTheKey(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		for i, node := range nodes {
+			intercept(t, node, "-- settle", func(send func() error) error {
+				servers[i].Del(key)
+				return send()
+			})
+		}
+		_, acquired, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
+		require.NoError(t, err)
+		assert.False(t, acquired)
+		assert.Zero(t, countKeys(servers))
+	})
+}
+
+func TestSettleNeverLowersACounter(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		for i, node := range nodes {
+			intercept(t, node, "-- settle", func(send func() error) error {
+				assert.NoError(t, servers[i].Set(counterKey, "9"))
+				return send()
+			})
+		}
+		_, acquired, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
+		require.NoError(t, err)
+		assert.False(t, acquired)
+		assert.Zero(t, countKeys(servers))
+	})
+}
+
+// The counter would not be in the lock's cluster slot, nor be the one that the production lock uses.
+func TestNameWithABraceIsRejected(t *testing.T) {
+	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		err := failover.Do(t.Context(), nodes, "{order}:1", ttl, mustNotRun(t))
+		assert.ErrorContains(t, err, "closing brace")
+	})
+}
+
+func TestStorageRejectsTokensBelowTheHighestSeen(t *testing.T) {
+	storage := connect(t, miniredis.RunT(t))
+	write := func(value string, fence int64) bool {
+		accepted, err := failover.Write(t.Context(), storage, name, value, fence)
+		require.NoError(t, err)
+		return accepted
+	}
+	read := func(fence int64) string {
+		value, err := failover.Read(t.Context(), storage, name, fence)
+		require.NoError(t, err)
+		return value
+	}
+
+	assert.Empty(t, read(9))
+	assert.True(t, write("first", 9))
+	assert.True(t, write("second", 9), "a holder can write twice")
+	assert.Equal(t, "second", read(10))
+	assert.Equal(t, "second", read(9), "a stale read must not lower the highest token")
+	assert.False(t, write("stale", 9), "a later holder has read")
+	assert.True(t, write("third", 11))
+	assert.False(t, write("stale", 10), "a later holder has written")
+	assert.Equal(t, "third", read(11))
+}
+
+// simulate runs test in virtual time, with clients of three new in-process Redis servers.
+func simulate(t *testing.T,
+	test func(*testing.T, []*miniredis.Miniredis, []redis.UniversalClient)) {
+	// Outside the bubble, or their listeners would stop the clock.
+	servers := []*miniredis.Miniredis{miniredis.RunT(t), miniredis.RunT(t), miniredis.RunT(t)}
+	synctest.Test(t, func(t *testing.T) {
+		var nodes []redis.UniversalClient
+		for _, server := range servers {
+			nodes = append(nodes, connect(t, server))
+		}
+		test(t, servers, nodes)
+	})
+}
+
+func connect(t *testing.T, server *miniredis.Miniredis) *redis.Client {
+	rdb := redis.NewClient(&redis.Options{Addr: server.Addr()})
+	t.Cleanup(func() { _ = rdb.Close() })
+	return rdb
+}
+
+// elapse advances the servers' clocks and the clients' together, a second at a time.
+func elapse(servers []*miniredis.Miniredis, d time.Duration) {
+	for range d / time.Second {
+		for _, server := range servers {
+			server.FastForward(time.Second)
+		}
+		time.Sleep(time.Second)
+		synctest.Wait() // for a renewal that is due
+	}
+}
+
+// countKeys returns the number of servers that have the lock's key.
+func countKeys(servers []*miniredis.Miniredis) int {
+	count := 0
+	for _, server := range servers {
+		if server.Exists(key) {
+			count++
+		}
+	}
+	return count
+}
+
+// mustNotRun returns work that fails the test.
+func mustNotRun(t *testing.T) func(context.Context, int64) error {
+	return func(context.Context, int64) error {
+		t.Error("the work ran")
+		return nil
+	}
+}
+
+// intercept runs fn in place of each of the client's commands that contain text. fn calls send to
+// execute the command. The test fails if no such command comes: it would then prove nothing.
+func intercept(t *testing.T, rdb redis.UniversalClient, text string,
+	fn func(send func() error) error) {
+	var fired atomic.Bool
+	t.Cleanup(func() { assert.True(t, fired.Load(), "the client never sent %q", text) })
+	rdb.AddHook(hook(func(cmd redis.Cmder, send func() error) error {
+		if !strings.Contains(fmt.Sprint(cmd.Args()), text) {
+			return send()
+		}
+		fired.Store(true)
+		return fn(send)
+	}))
+}
+
+// hook is a redis.Hook that wraps each command.
+type hook func(cmd redis.Cmder, send func() error) error
+
+func (h hook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		return h(cmd, func() error { return next(ctx, cmd) })
+	}
+}
+
+func (hook) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (hook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
+}
