@@ -20,6 +20,7 @@ func Acquire(ctx context.Context, rdb redis.UniversalClient, key string,
 	if err := checkTTL(ttl); err != nil {
 		return false, err
 	}
+	// Not rdb.SetNX, which picks a command by itself and would hide this chapter's bug.
 	acquired, err = rdb.Do(ctx, "SETNX", key, "locked").Bool()
 	if err != nil || !acquired {
 		return false, err
@@ -68,7 +69,7 @@ func retry(ctx context.Context, attempt func() (acquired bool, err error)) error
 	}
 }
 
-// checkTTL rejects a TTL that is too short to work with, such as 30, which is 30 nanoseconds.
+// checkTTL rejects a TTL that is too short to work, such as 30 where 30*time.Second was meant.
 func checkTTL(ttl time.Duration) error {
 	if ttl < 10*time.Millisecond {
 		return fmt.Errorf("TTL %v is too short: the minimum is 10ms", ttl)

@@ -17,7 +17,8 @@ import (
 // ErrLost means that the work ran, but may not have held the lock to the end.
 var ErrLost = errors.New("lock lost")
 
-// Acquire makes one attempt to acquire the lock. The token must be new for each attempt.
+// Acquire makes one attempt to acquire the lock. The token is a random value that tells this
+// acquisition from any other, so it must be new for each attempt.
 func Acquire(ctx context.Context, rdb redis.UniversalClient, key, token string,
 	ttl time.Duration) (acquired bool, err error) {
 	if err := checkTTL(ttl); err != nil {
@@ -83,7 +84,7 @@ func retry(ctx context.Context, attempt func() (acquired bool, err error)) error
 	}
 }
 
-// checkTTL rejects a TTL that is too short to work with, such as 30, which is 30 nanoseconds.
+// checkTTL rejects a TTL that is too short to work, such as 30 where 30*time.Second was meant.
 func checkTTL(ttl time.Duration) error {
 	if ttl < 10*time.Millisecond {
 		return fmt.Errorf("TTL %v is too short: the minimum is 10ms", ttl)

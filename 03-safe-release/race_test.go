@@ -73,9 +73,9 @@ func TestReplyLostOnRelease(t *testing.T) {
 			a.At(0).TryLock()
 			a.At(10).LoseReply(story.Release, 1)
 			a.PauseAfter(story.Release)
-			a.Unlock()           // The key is deleted, but A does not know that.
-			b.At(10.5).TryLock() // B acquires the lock.
-			a.At(10.9).Resume()  // A retries.
+			a.Unlock()            // The key is deleted, but A does not know that.
+			b.At(10.05).TryLock() // B acquires the lock.
+			a.At(10.1).Resume()   // A retries.
 			b.At(20).Unlock()
 			a.At(25).TryLock()
 		},
@@ -98,7 +98,7 @@ func TestOldUnlockArrives(t *testing.T) {
 
 			a.At(0).TryLock()
 			release := a.At(5).DeliverLate(story.Release)
-			a.Unlock()         // Times out. The key expires at 30 s.
+			a.Unlock()         // Times out. A retry or the TTL removes the key.
 			a.At(31).TryLock() // A acquires the lock again, with a new token.
 			s.At(32)
 			release.Deliver()  // Lock 02 deletes A's new key,

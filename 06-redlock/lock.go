@@ -1,4 +1,6 @@
-// Package redlock is chapter 6: chapter 4's lock, held on a majority of independent Redis nodes.
+// Package redlock is chapter 6: chapter 4's lock, held on a majority of independent Redis nodes,
+// so that one node's failure does not lose it. A node that has lost its data must stay down for a
+// TTL, or it can vote twice.
 //
 // A paused holder can still write after its lease has expired. Chapter 7 rejects that write.
 package redlock
@@ -19,7 +21,7 @@ var ErrLost = errors.New("lock lost")
 
 var errLateReply = errors.New("the lease ran out before Redis replied")
 
-// nodeTimeout keeps a hung node from using up the lease. Choose a TTL ten times as long, or more.
+// nodeTimeout keeps a hung node from using up the lease, if the TTL is at least ten times as long.
 const nodeTimeout = 250 * time.Millisecond
 
 // broadcast runs a script on all nodes in parallel, and returns the positive replies: the votes.
@@ -32,7 +34,7 @@ func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	// Once sent, wait even if ctx is cancelled, or the release could overtake the acquire.
+	// Wait for the replies even if ctx is cancelled, or the next command could overtake this one.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), nodeTimeout)
 	defer cancel()
 	replies := make(chan *redis.Cmd, len(nodes)) // Buffered, so that a late reply does not block.
@@ -40,10 +42,11 @@ func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string
 		go func() { replies <- node.Eval(ctx, script, keys, args...) }()
 	}
 
+	// By default, go-redis ignores ctx while it waits for a reply, so enforce the timeout here.
 	var errs []error
 	for range nodes {
 		select {
-		case <-ctx.Done(): // By default, go-redis ignores ctx while it waits for a reply.
+		case <-ctx.Done(): // Every node that is left has timed out.
 			errs = append(errs, ctx.Err())
 		case reply := <-replies:
 			if vote, err := reply.Int64(); err != nil {
@@ -55,7 +58,7 @@ func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string
 	}
 	if len(nodes)-len(errs) < quorum(nodes) {
 		// Not %w: a node's timeout must not look like the end of the caller's wait.
-		return nil, fmt.Errorf("no quorum: %d of %d nodes failed: %v", len(errs), len(nodes), errs)
+		return nil, fmt.Errorf("no quorum: %d of %d nodes failed: %q", len(errs), len(nodes), errs)
 	}
 	return votes, nil
 }
@@ -65,8 +68,8 @@ func quorum(nodes []redis.UniversalClient) int {
 	return len(nodes)/2 + 1
 }
 
-// acquireScript is an idempotent SET NX PX. If a reply is lost, go-redis sends the command again.
-// No other client knows the token, so finding it in the key means success.
+// acquireScript is an idempotent SET NX PX. If a reply is lost, go-redis sends the command again,
+// and NX then finds our own key. No other client knows the token, so finding it means success.
 const acquireScript = `-- acquire: 1 acquired, 0 busy
 local key, token, ttl = KEYS[1], ARGV[1], ARGV[2]
 if redis.call('SET', key, token, 'NX', 'PX', ttl) then return 1 end
@@ -128,23 +131,23 @@ func validUntil(sent time.Time, ttl time.Duration) time.Time {
 	return sent.Add(ttl - ttl/100 - 2*time.Millisecond)
 }
 
-// Watch renews a lock that is valid until deadline, until ctx is done. The returned context is
-// cancelled with ErrLost when a renewal is refused, or just before the lease would run out.
+// Watch renews the lock until ctx is done. It cancels the returned context with ErrLost when a
+// renewal is refused, or when the deadline passes. Each renewal moves the deadline.
 func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string,
 	deadline time.Time, ttl time.Duration) context.Context {
-	held, cancel := context.WithCancelCause(ctx)
+	leaseCtx, cancel := context.WithCancelCause(ctx)
 	// A timer enforces the deadline, because the loop below can block in a call to Redis.
 	expiry := time.AfterFunc(time.Until(deadline), func() { cancel(ErrLost) })
 	go func() {
 		defer expiry.Stop()
 		for {
 			select {
-			case <-held.Done():
+			case <-leaseCtx.Done():
 				return
-			case <-time.After(ttl / 3):
+			case <-time.After(ttl / 3): // Often enough for one renewal to fail.
 			}
 			sent := time.Now()
-			renewed, err := Renew(held, nodes, key, token, ttl)
+			renewed, err := Renew(leaseCtx, nodes, key, token, ttl)
 			switch {
 			case err != nil: // The outcome is unknown, so keep the old deadline and try again.
 			case renewed:
@@ -154,7 +157,7 @@ func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string
 			}
 		}
 	}()
-	return held
+	return leaseCtx
 }
 
 // Do waits for the named lock until ctx is done, runs work and releases the lock. If the lock is
@@ -174,14 +177,15 @@ func Do(ctx context.Context, nodes []redis.UniversalClient, name string, ttl tim
 	}
 	// Renew until the work returns, even if ctx is cancelled: the work may take a while to stop.
 	watchCtx, stopWatching := context.WithCancel(context.WithoutCancel(ctx))
-	held := Watch(watchCtx, nodes, key, token, deadline, ttl)
+	leaseCtx := Watch(watchCtx, nodes, key, token, deadline, ttl)
+	// The work stops when ctx is cancelled or the lease ends, whichever comes first.
 	workCtx, stopWork := context.WithCancelCause(ctx)
-	context.AfterFunc(held, func() { stopWork(context.Cause(held)) })
+	context.AfterFunc(leaseCtx, func() { stopWork(context.Cause(leaseCtx)) })
 	defer func() {
 		stopWatching()
 		// Release even if ctx has been cancelled.
 		released, releaseErr := Release(context.WithoutCancel(ctx), nodes, key, token)
-		if !released || errors.Is(context.Cause(held), ErrLost) {
+		if !released || errors.Is(context.Cause(leaseCtx), ErrLost) {
 			err = errors.Join(err, ErrLost, releaseErr)
 		}
 	}()
@@ -203,7 +207,7 @@ func retry(ctx context.Context, attempt func() (acquired bool, err error)) error
 	}
 }
 
-// checkTTL rejects a TTL that is too short to work with, such as 30, which is 30 nanoseconds.
+// checkTTL rejects a TTL that is too short to work, such as 30 where 30*time.Second was meant.
 func checkTTL(ttl time.Duration) error {
 	if ttl < 10*time.Millisecond {
 		return fmt.Errorf("TTL %v is too short: the minimum is 10ms", ttl)

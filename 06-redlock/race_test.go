@@ -49,7 +49,8 @@ func TestMajorityLost(t *testing.T) {
 			s.At(4).N(2).Crash()
 			b.At(25).TryLock() // Busy: N1 still has A's key.
 			a.At(35).Unlock()
-			b.TryLock()
+			b.At(36).TryLock()
+			s.At(37) // B waits a moment for N2's reply.
 		},
 		Expect: story.Expect{
 			"lock 06": story.Safe("A's context is cancelled before B can collect a quorum"),

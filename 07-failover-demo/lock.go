@@ -1,5 +1,5 @@
 // Package failover is chapter 7: a Redlock that gives each holder a higher number than the last,
-// its fencing token. The storage (storage.go) uses it to reject a paused holder's stale write.
+// its fencing token, or fence. The storage (storage.go) uses it to reject a paused holder's write.
 //
 // On one Redis, acquireScript is the whole recipe: SET NX PX and INCR in one script.
 package failover
@@ -22,7 +22,7 @@ var ErrLost = errors.New("lock lost")
 
 var errLateReply = errors.New("the lease ran out before Redis replied")
 
-// nodeTimeout keeps a hung node from using up the lease. Choose a TTL ten times as long, or more.
+// nodeTimeout keeps a hung node from using up the lease, if the TTL is at least ten times as long.
 const nodeTimeout = 250 * time.Millisecond
 
 // broadcast runs a script on all nodes in parallel, and returns the positive replies: the votes.
@@ -35,7 +35,7 @@ func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	// Once sent, wait even if ctx is cancelled, or the release could overtake the acquire.
+	// Wait for the replies even if ctx is cancelled, or the next command could overtake this one.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), nodeTimeout)
 	defer cancel()
 	replies := make(chan *redis.Cmd, len(nodes)) // Buffered, so that a late reply does not block.
@@ -43,10 +43,11 @@ func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string
 		go func() { replies <- node.Eval(ctx, script, keys, args...) }()
 	}
 
+	// By default, go-redis ignores ctx while it waits for a reply, so enforce the timeout here.
 	var errs []error
 	for range nodes {
 		select {
-		case <-ctx.Done(): // By default, go-redis ignores ctx while it waits for a reply.
+		case <-ctx.Done(): // Every node that is left has timed out.
 			errs = append(errs, ctx.Err())
 		case reply := <-replies:
 			if vote, err := reply.Int64(); err != nil {
@@ -58,7 +59,7 @@ func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string
 	}
 	if len(nodes)-len(errs) < quorum(nodes) {
 		// Not %w: a node's timeout must not look like the end of the caller's wait.
-		return nil, fmt.Errorf("no quorum: %d of %d nodes failed: %v", len(errs), len(nodes), errs)
+		return nil, fmt.Errorf("no quorum: %d of %d nodes failed: %q", len(errs), len(nodes), errs)
 	}
 	return votes, nil
 }
@@ -69,16 +70,16 @@ func quorum(nodes []redis.UniversalClient) int {
 }
 
 // acquireScript is an idempotent SET NX PX that also counts the node's acquisitions. The counter
-// has no TTL, because it must never restart.
+// must never restart, so it has no TTL, and Redis must persist it.
 const acquireScript = `-- acquire: the counter, or 0 if busy
 local key, counter, token, ttl = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
 if redis.call('SET', key, token, 'NX', 'PX', ttl) then return redis.call('INCR', counter) end
 if redis.call('GET', key) == token then return tonumber(redis.call('GET', counter)) end
 return 0`
 
-// settleScript raises the node's counter to the fencing token. The next holder's majority includes
-// a node that has done so, and therefore gets a higher one. A counter that is already higher may
-// mean that a later holder has come and gone, so the node refuses.
+// settleScript raises the node's counter to the fence. The next holder's majority includes a node
+// that has done so, and therefore gets a higher fence. If the counter is already higher, another
+// client may have used this fence, so the node refuses.
 const settleScript = `-- settle: 1 stored, 0 refused
 local key, counter, token, fence = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
 if redis.call('GET', key) ~= token then return 0 end
@@ -93,17 +94,18 @@ type Grant struct {
 }
 
 // Acquire makes one attempt to acquire the lock on a majority of the nodes. The token must be new
-// for each attempt. The nodes' counters can differ, so the highest becomes the fencing token, and
-// a second round stores it on a majority.
+// for each attempt. The nodes' counters can differ, so the highest becomes the fence, and a second
+// round stores it on a majority.
 func Acquire(ctx context.Context, nodes []redis.UniversalClient, key, token string,
 	ttl time.Duration) (grant Grant, acquired bool, err error) {
 	if err := checkTTL(ttl); err != nil {
 		return Grant{}, false, err
 	}
+	// If a node is a Redis Cluster, the braces put both keys in one slot, as a script requires.
+	keys := []string{key, "fence:{" + key + "}"}
 	if strings.Contains(key, "}") {
 		return Grant{}, false, fmt.Errorf("key %q must not contain a closing brace", key)
 	}
-	keys := []string{key, "fence:{" + key + "}"} // The braces put both in one Redis Cluster slot.
 	grant.Deadline = validUntil(time.Now(), ttl)
 	votes, err := broadcast(ctx, nodes, acquireScript, keys, token, ttl.Milliseconds())
 	if len(votes) >= quorum(nodes) {
@@ -156,23 +158,23 @@ func validUntil(sent time.Time, ttl time.Duration) time.Time {
 	return sent.Add(ttl - ttl/100 - 2*time.Millisecond)
 }
 
-// Watch renews a lock that is valid until deadline, until ctx is done. The returned context is
-// cancelled with ErrLost when a renewal is refused, or just before the lease would run out.
+// Watch renews the lock until ctx is done. It cancels the returned context with ErrLost when a
+// renewal is refused, or when the deadline passes. Each renewal moves the deadline.
 func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string,
 	deadline time.Time, ttl time.Duration) context.Context {
-	held, cancel := context.WithCancelCause(ctx)
+	leaseCtx, cancel := context.WithCancelCause(ctx)
 	// A timer enforces the deadline, because the loop below can block in a call to Redis.
 	expiry := time.AfterFunc(time.Until(deadline), func() { cancel(ErrLost) })
 	go func() {
 		defer expiry.Stop()
 		for {
 			select {
-			case <-held.Done():
+			case <-leaseCtx.Done():
 				return
-			case <-time.After(ttl / 3):
+			case <-time.After(ttl / 3): // Often enough for one renewal to fail.
 			}
 			sent := time.Now()
-			renewed, err := Renew(held, nodes, key, token, ttl)
+			renewed, err := Renew(leaseCtx, nodes, key, token, ttl)
 			switch {
 			case err != nil: // The outcome is unknown, so keep the old deadline and try again.
 			case renewed:
@@ -182,7 +184,7 @@ func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string
 			}
 		}
 	}()
-	return held
+	return leaseCtx
 }
 
 // Do waits for the named lock until ctx is done, runs work and releases the lock. If the lock is
@@ -202,14 +204,15 @@ func Do(ctx context.Context, nodes []redis.UniversalClient, name string, ttl tim
 	}
 	// Renew until the work returns, even if ctx is cancelled: the work may take a while to stop.
 	watchCtx, stopWatching := context.WithCancel(context.WithoutCancel(ctx))
-	held := Watch(watchCtx, nodes, key, token, grant.Deadline, ttl)
+	leaseCtx := Watch(watchCtx, nodes, key, token, grant.Deadline, ttl)
+	// The work stops when ctx is cancelled or the lease ends, whichever comes first.
 	workCtx, stopWork := context.WithCancelCause(ctx)
-	context.AfterFunc(held, func() { stopWork(context.Cause(held)) })
+	context.AfterFunc(leaseCtx, func() { stopWork(context.Cause(leaseCtx)) })
 	defer func() {
 		stopWatching()
 		// Release even if ctx has been cancelled.
 		released, releaseErr := Release(context.WithoutCancel(ctx), nodes, key, token)
-		if !released || errors.Is(context.Cause(held), ErrLost) {
+		if !released || errors.Is(context.Cause(leaseCtx), ErrLost) {
 			err = errors.Join(err, ErrLost, releaseErr)
 		}
 	}()
@@ -231,7 +234,7 @@ func retry(ctx context.Context, attempt func() (acquired bool, err error)) error
 	}
 }
 
-// checkTTL rejects a TTL that is too short to work with, such as 30, which is 30 nanoseconds.
+// checkTTL rejects a TTL that is too short to work, such as 30 where 30*time.Second was meant.
 func checkTTL(ttl time.Duration) error {
 	if ttl < 10*time.Millisecond {
 		return fmt.Errorf("TTL %v is too short: the minimum is 10ms", ttl)

@@ -6,8 +6,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// The storage is a separate Redis that knows nothing about the lock. Each item is a hash of a value
-// and the highest fencing token that has read or written it.
+// The storage is a separate Redis that knows nothing about the lock. Each item is a hash under
+// "guard:" and its name, with a value and the highest fence that has read or written it.
 
 // readScript records the fence, so that an earlier holder cannot change what this one has read.
 const readScript = `-- read: the value, or ''

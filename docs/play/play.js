@@ -251,7 +251,8 @@ function hintText(solution) {
       : "It may be impossible. Check all schedules.";
   }
   const client = lastMover();
-  const sawOtherToken = cellsOf(client).at(-1)?.includes("not held: stolen");
+  const otherToken = `GET → ${otherClient(client)}'s token`;
+  const sawOtherToken = cellsOf(client).some((cell) => cell.includes(otherToken));
   const reason = sawOtherToken ? `${client}'s GET returned ${otherClient(client)}'s token. ` : "";
   return reason + "You cannot break it from here.";
 }

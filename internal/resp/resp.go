@@ -71,8 +71,8 @@ func Named(names ...string) Match {
 // The three lock operations, as plain commands or as named scripts.
 var (
 	Acquires = Named("SETNX", "SET", "acquire")
-	Releases = Named("DEL", "DELEX", "release")
-	Extends  = Named("EXPIRE", "PEXPIRE", "extend")
+	Releases = Named("DEL", "DELEX", "HDEL", "release")
+	Extends  = Named("EXPIRE", "PEXPIRE", "renew", "extend")
 )
 
 // Any matches every request except connection setup.

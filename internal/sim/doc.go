@@ -25,7 +25,7 @@
 //	conn.go          go-redis reads the reply, unless it was dropped
 //
 // Connection setup (HELLO, CLIENT and so on) bypasses fault rules and is not recorded. A random
-// token of 32 hexadecimal digits is recorded as "A's token", after the client that first sent it.
+// token is recorded as "A's token", after the client that first sent it.
 // A key is owned by the client that wrote its current value.
 //
 // # Exploration

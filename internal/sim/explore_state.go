@@ -146,7 +146,10 @@ func (s *scheduler) describeNodes(numbers numbering) (byOwner map[string][]strin
 			if !owned {
 				o.expires = s.world.Now() + n.TTL(key)
 			}
-			value := s.world.tokens.replace(o.client, n.content(key))
+			// A hash's fields can be random tokens, so sort them by their labels.
+			fields := strings.Split(s.world.tokens.replace(o.client, n.content(key)), ", ")
+			slices.Sort(fields)
+			value := strings.Join(fields, ", ")
 			fact := fmt.Sprintf("%d %s = %s until %v", numbers[n.name], key, value, o.expires)
 			if owned {
 				byOwner[o.client] = append(byOwner[o.client], fact)

@@ -8,8 +8,8 @@ import (
 	"example.com/redislock/internal/resp"
 )
 
-// formatCommand returns the Text of a Command event. It omits the key, and SET's value. An EVAL
-// whose script starts with a comment such as "-- release:" becomes just "release".
+// formatCommand returns the Text of a Command event. It omits the key, SET's value and HDEL's
+// field. An EVAL whose script starts with a comment such as "-- release:" becomes just "release".
 func (w *World) formatCommand(client string, args []string) string {
 	labelled := make([]string, len(args))
 	for i, arg := range args {
@@ -21,7 +21,7 @@ func (w *World) formatCommand(client string, args []string) string {
 		return name
 	}
 	rest := labelled[2:]
-	if name == "SET" || name == "SETNX" {
+	if name == "SET" || name == "SETNX" || name == "HDEL" {
 		rest = labelled[3:]
 	}
 	return strings.Join(append([]string{name}, rest...), " ")

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// tokenLength is the number of hexadecimal digits in a lock's random token.
-const tokenLength = 32
+// tokenPattern matches a lock's random token, alone or within a longer value: the result of
+// rand.Text, or a production lock's 32 hexadecimal digits.
+var tokenPattern = regexp.MustCompile(`\b([A-Z2-7]{26}|[0-9a-f]{32})\b`)
 
-// tokenPattern matches a lock's random token, alone or within a longer value.
-var tokenPattern = regexp.MustCompile(fmt.Sprintf(`\b[0-9a-f]{%d}\b`, tokenLength))
+const minTokenLength = 26
 
 // tokenLabels gives random tokens stable names, such as "A's token 2", so that a history is the
 // same on every run.
@@ -32,7 +32,7 @@ func newTokenLabels() *tokenLabels {
 func (t *tokenLabels) replace(client, text string) string {
 	// The search is slow, so skip texts that cannot contain a token.
 	isScriptSource := strings.Contains(text, "\n")
-	if len(text) < tokenLength || isScriptSource {
+	if len(text) < minTokenLength || isScriptSource {
 		return text
 	}
 	return tokenPattern.ReplaceAllStringFunc(text, func(token string) string {

@@ -165,6 +165,8 @@ func classify(chapter locks.Chapter, err error) (sim.Outcome, string) {
 		return sim.OK, "done"
 	case errors.Is(err, chapter.ErrNotAcquired):
 		return sim.Failed, sim.Busy
+	case errors.Is(err, chapter.ErrNotHeld) && chapter.ErrExpired == chapter.ErrStolen:
+		return sim.Failed, "not held" // The lock cannot tell why.
 	case errors.Is(err, chapter.ErrExpired):
 		return sim.Failed, "not held: expired"
 	case errors.Is(err, chapter.ErrStolen):

@@ -24,26 +24,27 @@ type Variant struct {
 }
 
 // Compare checks that c.Wrong causes a violation and c.Right does not. It shows both with chapter
-// 04's lock, and repeats them with chapter 07's to prove that a stronger lock does not help. The
-// package's TestMain must call [Main].
+// 04's lock.go, and repeats them with chapter 07's and with both production locks, to prove that a
+// stronger lock does not help. The package's TestMain must call [Main].
 func Compare(t *testing.T, c Comparison) {
 	t.Helper()
-	wrong, right := c.runWith(t, "04")
+	wrong, right := c.runWith(t, locks.Watchdog.Small())
 	wrong.save(t, c.Dir, "wrong")
 	right.save(t, c.Dir, "right")
 	if t.Failed() {
 		return
 	}
-	c.runWith(t, "07")
+	for _, lock := range []locks.Chapter{locks.Watchdog, locks.Fenced.Small(), locks.Fenced} {
+		c.runWith(t, lock)
+	}
 
 	section := newSection(t, c.Summary, c.Featured, []result{wrong, right})
 	addSection(section)
 	checkGolden(t, c.Dir, section)
 }
 
-func (c Comparison) runWith(t *testing.T, chapter string) (wrong, right result) {
+func (c Comparison) runWith(t *testing.T, lock locks.Chapter) (wrong, right result) {
 	t.Helper()
-	lock, _ := locks.ByNumber(chapter)
 	run := func(v Variant) result {
 		h := simulate(t, lock, v.Steps)
 		return result{lock: lock, title: v.Name, history: h, finding: c.Check(h)}

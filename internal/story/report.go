@@ -84,7 +84,8 @@ var symbols = []struct{ symbol, meaning string }{
 var notes = []struct{ trigger, text string }{
 	{"SETNX →", "SETNX sets a key only if it does not exist. PEXPIRE sets its TTL in ms."},
 	{"SET NX PX", "SET NX PX 30000 sets a key only if it does not exist, with a TTL of 30 s."},
-	{"EVAL ", "EVAL runs a Lua script atomically: 1 = done, 0 = no key, -1 = wrong token."},
+	{"EVAL ", "EVAL runs a Lua script atomically: 1 = done, 0 = the lock is not ours."},
+	{"HDEL", "HDEL removes one hold from the lock's hash. The key goes with the last one."},
 	{"N1 N2", "N1, N2 and N3 are independent Redis nodes. Two votes are a quorum."},
 }
 

@@ -37,7 +37,7 @@ func TestGoTestShowsTheRaceInATerminal(t *testing.T) {
 	assert.Regexp(t, `^(ok .*\n)+$`, runInTerminal(t, "go test ./03-safe-release/..."))
 
 	screen := runInTerminal(t, "go test ./03-safe-release")
-	assert.Regexp(t, `(?s)\n>> +DEL → 1 .*EVAL release → -1 .*\nok `, screen)
+	assert.Regexp(t, `(?s)\n>> +DEL → 1 .*EVAL release → 0 .*\nok `, screen)
 	assert.NotContains(t, screen, "\x1b", "NO_COLOR is set")
 }
 
@@ -53,7 +53,7 @@ func TestTimelineIsPrintedOnceOrNotAtAll(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			screen := runInTerminal(t, tt.command)
-			assert.Equal(t, tt.want, strings.Count(screen, "EVAL release → -1"), screen)
+			assert.Equal(t, tt.want, strings.Count(screen, "EVAL release → 0"), screen)
 		})
 	}
 }

@@ -38,11 +38,12 @@ type originTracker struct {
 // watch installs a hook that tracks the commands sent by the chapter in dir.
 func (o *originTracker) watch(c *sim.Client, dir string) {
 	hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-		if !resp.IsSetup([]string{cmd.Name()}) {
-			sender := caller(dir)
-			if cmd.Name() == "eval" {
-				sender = origin{script: cmd.Args()[1].(string)}
-			}
+		sender := caller(dir)
+		if cmd.Name() == "eval" {
+			sender = origin{script: cmd.Args()[1].(string)}
+		}
+		// The timeline does not show chapter 07's second round.
+		if !resp.IsSetup([]string{cmd.Name()}) && !strings.HasPrefix(sender.script, "-- settle") {
 			o.mu.Lock()
 			o.last = sender
 			o.mu.Unlock()
@@ -118,12 +119,14 @@ func locate(t *testing.T, files gosource.Files, o origin) (text string, first, l
 		return o.script, 0, len(gosource.Lines(o.script)) - 1
 	}
 	if o.rejected {
-		// The storage is simulated, so show the same check in the chapter's Guard.
-		script, err := files.StringValue("guardScript")
+		// The storage is simulated, so show the same check in the chapter's storage.go.
+		script, err := files.StringValue("writeScript")
 		require.NoError(t, err)
-		check := slices.Index(gosource.Lines(script), "if less(fence, seen) then")
-		require.NotEqual(t, -1, check, "guardScript's fencing check has changed")
-		return script, check, check + 2 // if, return, end
+		check := slices.IndexFunc(gosource.Lines(script), func(line string) bool {
+			return strings.HasPrefix(line, "if tonumber(fence) <")
+		})
+		require.NotEqual(t, -1, check, "writeScript's fencing check has changed")
+		return script, check, check
 	}
 	decls, err := gosource.Files{o.file: files[o.file]}.Decls()
 	require.NoError(t, err)

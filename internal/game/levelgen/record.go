@@ -9,7 +9,6 @@ import (
 	"example.com/redislock/internal/game"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/tools/repo"
 )
 
 // Record plays every schedule of the level and returns all its states.
@@ -44,7 +43,7 @@ func (spec LevelSpec) Record(t *testing.T) game.Level {
 	for _, row := range rows.values {
 		l.Rows = append(l.Rows, row[:])
 	}
-	l.Code, l.Spans = excerpt(t, repo.LockerDir(ch.Dir), origins.values)
+	l.Code, l.Spans = excerpt(t, ch.Dir, origins.values)
 	return l
 }
 
@@ -68,8 +67,8 @@ var labels = map[string]string{
 	"┃ thaws": "┃ resumes",
 	"┃ quorum: enters with fencing token 1": "┃ fencing token 1",
 	"┃ quorum: enters with fencing token 2": "┃ fencing token 2",
-	"EVAL acquire → 3 votes, counter 1":     "EVAL acquire → OK",
-	"EVAL acquire → 3 votes, counter 2":     "EVAL acquire → OK",
+	"EVAL acquire → 3 votes, counter 1":     "EVAL acquire → 1",
+	"EVAL acquire → 3 votes, counter 2":     "EVAL acquire → 2",
 	"┃ write rejected: token 1 < 2":         "┃ write rejected: 1 < 2",
 	"Unlock":                                "calls Unlock",
 }

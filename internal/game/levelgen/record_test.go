@@ -158,9 +158,9 @@ func TestHighlightedCode(t *testing.T) {
 		{1, "Aa", "PExpire("},
 		{2, "AAtBA", "Del("},
 		{3, "AA", "-- release:"},
-		{5, "At", "-- extend:"},
+		{5, "At", "-- renew:"},
 		{6, "A", "-- acquire:"},
-		{6, "AatBA", "if less(fence, seen)"},
+		{6, "AatBA", "if tonumber(fence) <"},
 	} {
 		l := levels[tc.level-1]
 		span := l.Spans[l.States[tc.schedule].Spans["A"]]

@@ -37,7 +37,7 @@ type scheduler struct {
 
 func newScheduler(spec LevelSpec, w *sim.World) *scheduler {
 	ch, _ := locks.ByNumber(spec.Lock)
-	s := &scheduler{LevelSpec: spec, Stage: story.NewStage(w, ch)}
+	s := &scheduler{LevelSpec: spec, Stage: story.NewStage(w, ch.Small())}
 	if spec.sells {
 		s.stock = s.AddResource("stock", 1)
 	}

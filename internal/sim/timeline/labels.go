@@ -2,7 +2,6 @@ package timeline
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -14,9 +13,12 @@ import (
 var scriptNames = map[string]string{
 	"acquire": "acquire",
 	"release": "release",
-	"extend":  "renew",
+	"renew":   "renew",
+	"extend":  "renew",  // the production locks' name for it
 	"settle":  "settle", // chapter 07: stores the fencing token on a node
-	"guard":   "guard",  // chapter 07: accesses storage that checks fencing tokens
+	"read":    "read",   // chapter 07: the storage, which checks fencing tokens
+	"write":   "write",
+	"guard":   "guard", // the production lock's script for both
 }
 
 // clientLabel returns the text for the client's column.
@@ -67,13 +69,15 @@ func (r row) replyLabel() string {
 	return reply
 }
 
-// counterReply matches a successful acquire of chapter 07, which returns the fencing counter.
-var counterReply = regexp.MustCompile(`^\[(\d+)\]$`)
-
-// acquireReply interprets the reply of an acquire script. A busy lock replies with the holder's
-// remaining TTL, which the key's column shows already. In a quorum lock, success is only a vote.
+// acquireReply interprets the reply of an acquire script. In a quorum lock, success is only a vote.
 func (r row) acquireReply(reply string) string {
-	if r.isRemainingTTL(reply) {
+	// Chapter 07's production lock returns its counter in an array.
+	number := strings.Trim(reply, "[]")
+	n, err := strconv.ParseInt(number, 10, 64)
+	if err != nil && reply != "OK" {
+		return reply // an error
+	}
+	if err == nil && number == reply && r.meansBusy(n) {
 		return sim.Busy
 	}
 	if !r.multiNode {
@@ -83,25 +87,17 @@ func (r row) acquireReply(reply string) string {
 	if len(r.nodes) > 1 {
 		votes = fmt.Sprintf("%d votes", len(r.nodes))
 	}
-	if reply == "OK" {
-		return votes
+	if r.fenced || number != reply {
+		return votes + ", counter " + number
 	}
-	if match := counterReply.FindStringSubmatch(reply); match != nil {
-		return votes + ", counter " + match[1]
-	}
-	return reply
+	return votes
 }
 
-// isRemainingTTL reports whether an acquire script replied with another holder's TTL. Any integer
-// is one, except that the example scripts under docs reply 1 for success.
-func (r row) isRemainingTTL(reply string) bool {
-	n, err := strconv.Atoi(reply)
-	if err != nil {
-		return false
-	}
-	clientOwnsKey := r.After == r.Client
-	succeeded := n == 1 && clientOwnsKey
-	return !succeeded
+// meansBusy interprets an acquire script's integer reply. For a busy lock, a chapter's lock.go
+// replies 0, and a production lock the remaining TTL, even if the key is the client's own.
+func (r row) meansBusy(n int64) bool {
+	isRemainingTTL := (time.Duration(n)*time.Millisecond - r.TTL).Abs() <= time.Millisecond
+	return n <= 0 || r.After != r.Client || isRemainingTTL
 }
 
 // keyLabel returns the key's state for the last column, or "" if the row does not affect the key.

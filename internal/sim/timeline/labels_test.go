@@ -12,10 +12,13 @@ func TestCommandLabel(t *testing.T) {
 		{"DEL", "1, lost", "", "DEL → 1, reply lost"},
 		{"acquire", "OK", "A", "EVAL acquire → OK"},
 		{"acquire", "1", "A", "EVAL acquire → 1"},
+		{"acquire", "0", "B", "EVAL acquire → busy"},
+		{"acquire", "0", "A", "EVAL acquire → busy"},
+		{"acquire", "2", "A", "EVAL acquire → 2"}, // a fencing counter
 		{"acquire", "[2]", "A", "EVAL acquire → [2]"},
 		{"acquire", "OK, lost", "A", "EVAL acquire → OK, reply lost"},
 		{"acquire", "28500", "B", "EVAL acquire → busy"},
-		{"acquire", "28500", "A", "EVAL acquire → busy"}, // another lock of the same client
+		{"acquire", "30000", "A", "EVAL acquire → busy"}, // another lock of the same client
 		{"acquire", "1", "B", "EVAL acquire → busy"},     // a TTL of 1 ms
 		{"acquire", "-1", "B", "EVAL acquire → busy"},    // no TTL
 		{"acquire", "OOM command not allowed", "", "EVAL acquire → OOM command not allowed"},
@@ -34,6 +37,11 @@ func TestCommandLabel(t *testing.T) {
 func TestVoteShowsTheFencingCounter(t *testing.T) {
 	r := row{Event: command("A", "acquire", "[7]", "", "A"), nodes: []string{"N1"}, multiNode: true}
 	assert.Equal(t, "EVAL acquire → 1 vote, counter 7", r.clientLabel())
+
+	r.Reply = "1"
+	assert.Equal(t, "EVAL acquire → 1 vote", r.clientLabel())
+	r.fenced = true
+	assert.Equal(t, "EVAL acquire → 1 vote, counter 1", r.clientLabel())
 }
 
 func TestFaultLabelUsesScriptNames(t *testing.T) {

@@ -13,6 +13,7 @@ type row struct {
 	sim.Event
 	nodes     []string // every node on which the event happened
 	multiNode bool     // clients acquire the event's key on several nodes, as in Redlock
+	fenced    bool     // acquire scripts reply with a fencing counter
 	violation bool
 	enters    bool // the client enters the critical section as a result of this command
 	hidden    bool // the row is not printed, but still ends the client's ┃
@@ -26,6 +27,7 @@ const repetition sim.Kind = "repetition"
 func rows(h *sim.History, f sim.Finding) []row {
 	var result []row
 	multiNode := multiNodeKeys(h)
+	fenced := slices.ContainsFunc(h.Events, func(e sim.Event) bool { return e.Text == "settle" })
 	merged := make([]bool, len(h.Events))
 	for i, e := range h.Events {
 		violation := i == f.EventIndex
@@ -43,6 +45,7 @@ func rows(h *sim.History, f sim.Finding) []row {
 			Event:     e,
 			nodes:     []string{e.Node},
 			multiNode: multiNode[e.Key],
+			fenced:    fenced,
 			violation: violation,
 			hidden:    !violation && leavesAndReleases(h.Events[i:]),
 		}
@@ -118,14 +121,14 @@ func (r row) absorbs(next sim.Event, allNodes []string) bool {
 }
 
 // leavesAndReleases reports whether the events begin with a client that finishes its work, calls
-// Unlock and runs the release script, all at one instant.
+// Unlock and sends an atomic release, all at one instant.
 func leavesAndReleases(events []sim.Event) bool {
 	if len(events) < 3 {
 		return false
 	}
 	leave, call, command := events[0], events[1], events[2]
 	return leave.Kind == sim.Leave && call.Kind == sim.Call &&
-		command.Kind == sim.Command && command.Text == "release" &&
+		command.Kind == sim.Command && (command.Text == "release" || command.Text == "HDEL") &&
 		sameClientAndTime(leave, command)
 }
 

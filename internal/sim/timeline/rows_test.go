@@ -12,7 +12,7 @@ func TestBusyIsShownOnce(t *testing.T) {
 	h := history("AB",
 		at(0, command("A", "acquire", "OK", "", "A")),
 		at(0, enter("A")),
-		at(1, command("A", "acquire", "29000", "A", "A")),
+		at(1, command("A", "acquire", "30000", "A", "A")),
 		at(1, busy("A")),
 	)
 	assert.Regexp(t, `\n>>   1s  ┃ EVAL acquire → busy .*\n\nself-deadlock`, render(h))
@@ -42,9 +42,9 @@ func TestVoteIsDistinctFromEntering(t *testing.T) {
 		at(0, on("N1", command("A", "acquire", "OK", "", "A"))),
 		at(0, on("N2", command("A", "acquire", "OK", "", "A"))),
 		at(0, enter("A")),
-		at(1, on("N1", command("B", "acquire", "29000", "A", "A"))),
+		at(1, on("N1", command("B", "acquire", "30000", "A", "A"))),
 		at(1, on("N3", command("B", "acquire", "OK", "", "B"))),
-		at(1, on("N2", command("B", "acquire", "29000", "A", "A"))),
+		at(1, on("N2", command("B", "acquire", "30000", "A", "A"))),
 		at(1, busy("B")),
 	)
 	h.Nodes = []string{"N1", "N2", "N3"}
