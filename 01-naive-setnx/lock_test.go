@@ -87,6 +87,7 @@ func TestDoStopsWaitingAtContextDeadline(t *testing.T) {
 		defer cancel()
 		err = naivesetnx.Do(ctx, rdb, name, ttl, mustNotRun(t))
 		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.ErrorIs(t, err, naivesetnx.ErrBusy)
 	})
 }
 
@@ -95,6 +96,21 @@ func TestDoReportsAnOutage(t *testing.T) {
 		server.SetError("ERR out of order")
 		err := naivesetnx.Do(t.Context(), rdb, name, ttl, mustNotRun(t))
 		assert.ErrorContains(t, err, "out of order")
+	})
+}
+
+// go-redis returns the context's error if the deadline passes while it tries to reconnect.
+func TestTimeoutDuringAnOutageIsNotABusyLock(t *testing.T) {
+	simulate(t, func(t *testing.T, _ *miniredis.Miniredis, rdb *redis.Client) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		intercept(t, rdb, key, func(func() error) error {
+			<-ctx.Done()
+			return ctx.Err()
+		})
+		err := naivesetnx.Do(ctx, rdb, name, ttl, mustNotRun(t))
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.NotErrorIs(t, err, naivesetnx.ErrBusy)
 	})
 }
 

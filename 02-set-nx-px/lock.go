@@ -14,6 +14,9 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
+// ErrBusy means that the work did not run, because the lock was still held when the wait ended.
+var ErrBusy = errors.New("lock busy")
+
 // ErrLost means that the work ran, but may not have held the lock to the end.
 var ErrLost = errors.New("lock lost")
 
@@ -78,7 +81,7 @@ func retry(ctx context.Context, attempt func() (acquired bool, err error)) error
 		}
 		select {
 		case <-ctx.Done():
-			return ctx.Err()
+			return fmt.Errorf("%w: %w", ErrBusy, ctx.Err())
 		case <-time.After(delay/2 + mathrand.N(delay/2)):
 		}
 	}

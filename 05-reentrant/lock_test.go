@@ -76,6 +76,8 @@ func TestShortTTLIsRejected(t *testing.T) {
 		require.NoError(t, err)
 		_, err = reentrant.Renew(t.Context(), rdb, key, "A", 0)
 		assert.ErrorContains(t, err, "too short")
+		leaseCtx := reentrant.Watch(t.Context(), rdb, key, "A", time.Now().Add(ttl), 0)
+		assert.ErrorContains(t, context.Cause(leaseCtx), "too short")
 		assert.True(t, server.Exists(key))
 	})
 }
@@ -106,6 +108,7 @@ func TestDoStopsWaitingAtContextDeadline(t *testing.T) {
 		defer cancel()
 		err = reentrant.Do(ctx, rdb, name, ttl, mustNotRun(t))
 		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.ErrorIs(t, err, reentrant.ErrBusy)
 	})
 }
 
@@ -114,6 +117,21 @@ func TestDoReportsAnOutage(t *testing.T) {
 		server.SetError("ERR out of order")
 		err := reentrant.Do(t.Context(), rdb, name, ttl, mustNotRun(t))
 		assert.ErrorContains(t, err, "out of order")
+	})
+}
+
+// go-redis returns the context's error if the deadline passes while it tries to reconnect.
+func TestTimeoutDuringAnOutageIsNotABusyLock(t *testing.T) {
+	simulate(t, func(t *testing.T, _ *miniredis.Miniredis, rdb *redis.Client) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		intercept(t, rdb, key, func(func() error) error {
+			<-ctx.Done()
+			return ctx.Err()
+		})
+		err := reentrant.Do(ctx, rdb, name, ttl, mustNotRun(t))
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.NotErrorIs(t, err, reentrant.ErrBusy)
 	})
 }
 

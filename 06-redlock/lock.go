@@ -16,6 +16,9 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
+// ErrBusy means that the work did not run, because the lock was still held when the wait ended.
+var ErrBusy = errors.New("lock busy")
+
 // ErrLost means that the work ran, but may not have held the lock to the end.
 var ErrLost = errors.New("lock lost")
 
@@ -136,6 +139,9 @@ func validUntil(sent time.Time, ttl time.Duration) time.Time {
 func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string,
 	deadline time.Time, ttl time.Duration) context.Context {
 	leaseCtx, cancel := context.WithCancelCause(ctx)
+	if err := checkTTL(ttl); err != nil {
+		cancel(err)
+	}
 	// A timer enforces the deadline, because the loop below can block in a call to Redis.
 	expiry := time.AfterFunc(time.Until(deadline), func() { cancel(ErrLost) })
 	go func() {
@@ -201,7 +207,7 @@ func retry(ctx context.Context, attempt func() (acquired bool, err error)) error
 		}
 		select {
 		case <-ctx.Done():
-			return ctx.Err()
+			return fmt.Errorf("%w: %w", ErrBusy, ctx.Err())
 		case <-time.After(delay/2 + mathrand.N(delay/2)):
 		}
 	}

@@ -78,6 +78,8 @@ func TestShortTTLIsRejected(t *testing.T) {
 		require.NoError(t, err)
 		_, err = redlock.Renew(t.Context(), nodes, key, "A", 0)
 		assert.ErrorContains(t, err, "too short")
+		leaseCtx := redlock.Watch(t.Context(), nodes, key, "A", time.Now().Add(ttl), 0)
+		assert.ErrorContains(t, context.Cause(leaseCtx), "too short")
 		assert.Equal(t, 3, countKeys(servers))
 	})
 }
@@ -112,6 +114,7 @@ func TestDoStopsWaitingAtContextDeadline(t *testing.T) {
 		defer cancel()
 		err = redlock.Do(ctx, nodes, name, ttl, mustNotRun(t))
 		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.ErrorIs(t, err, redlock.ErrBusy)
 	})
 }
 
@@ -323,6 +326,7 @@ func TestMajorityDownIsAnOutageAndNotABusyLock(t *testing.T) {
 		})
 		err := redlock.Do(t.Context(), nodes, name, ttl, mustNotRun(t))
 		assert.ErrorContains(t, err, "2 of 3 nodes failed")
+		assert.NotErrorIs(t, err, redlock.ErrBusy)
 		assert.NotErrorIs(t, err, context.DeadlineExceeded, "the caller's wait has not timed out")
 		assert.Zero(t, countKeys(servers))
 	})

@@ -81,6 +81,8 @@ func TestShortTTLIsRejected(t *testing.T) {
 		require.NoError(t, err)
 		_, err = failover.Renew(t.Context(), nodes, key, "A", 0)
 		assert.ErrorContains(t, err, "too short")
+		leaseCtx := failover.Watch(t.Context(), nodes, key, "A", time.Now().Add(ttl), 0)
+		assert.ErrorContains(t, context.Cause(leaseCtx), "too short")
 		assert.Equal(t, 3, countKeys(servers))
 	})
 }
@@ -115,6 +117,7 @@ func TestDoStopsWaitingAtContextDeadline(t *testing.T) {
 		defer cancel()
 		err = failover.Do(ctx, nodes, name, ttl, mustNotRun(t))
 		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.ErrorIs(t, err, failover.ErrBusy)
 	})
 }
 
@@ -326,6 +329,7 @@ func TestMajorityDownIsAnOutageAndNotABusyLock(t *testing.T) {
 		})
 		err := failover.Do(t.Context(), nodes, name, ttl, mustNotRun(t))
 		assert.ErrorContains(t, err, "2 of 3 nodes failed")
+		assert.NotErrorIs(t, err, failover.ErrBusy)
 		assert.NotErrorIs(t, err, context.DeadlineExceeded, "the caller's wait has not timed out")
 		assert.Zero(t, countKeys(servers))
 	})
@@ -419,6 +423,7 @@ func TestStorageRejectsTokensBelowTheHighestSeen(t *testing.T) {
 		return value
 	}
 
+	assert.False(t, write("unlocked", 0), "the fence of a failed Acquire")
 	assert.Empty(t, read(9))
 	assert.True(t, write("first", 9))
 	assert.True(t, write("second", 9), "a holder can write twice")

@@ -25,13 +25,14 @@ func Read(ctx context.Context, storage redis.UniversalClient, name string,
 // writeScript checks the fence and writes atomically, so no pause can come between the two.
 const writeScript = `-- write: 1 written, 0 stale
 local key, fence, value = KEYS[1], ARGV[1], ARGV[2]
-local highest = redis.call('HGET', key, 'fence') or 0
+local highest = redis.call('HGET', key, 'fence') or 1 -- Fences start at 1.
 if tonumber(fence) < tonumber(highest) then return 0 end
 redis.call('HSET', key, 'fence', fence, 'value', value)
 return 1`
 
 // Write stores the named item's value, unless a later holder has read or written it. That is not an
-// error, so check accepted.
+// error, so check accepted. The fence orders holders, not one holder's writes: write an item once
+// per fence, or a delayed duplicate of the first write can undo the second.
 func Write(ctx context.Context, storage redis.UniversalClient, name, value string,
 	fence int64) (accepted bool, err error) {
 	return storage.Eval(ctx, writeScript, []string{"guard:" + name}, fence, value).Bool()

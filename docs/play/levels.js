@@ -1170,7 +1170,7 @@ const levels = [
    "",
    "-- write: 1 written, 0 stale",
    "local key, fence, value = KEYS[1], ARGV[1], ARGV[2]",
-   "local highest = redis.call('HGET', key, 'fence') or 0",
+   "local highest = redis.call('HGET', key, 'fence') or 1 -- Fences start at 1.",
    "if tonumber(fence) < tonumber(highest) then return 0 end",
    "redis.call('HSET', key, 'fence', fence, 'value', value)",
    "return 1"
