@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"fmt"
 	"runtime"
 	"time"
 
@@ -19,6 +20,15 @@ func (f HookFunc) DialHook(next redis.DialHook) redis.DialHook { return next }
 
 func (f HookFunc) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return next
+}
+
+// Args returns a command's arguments as text, so that a hook can use a resp.Match.
+func Args(cmd redis.Cmder) []string {
+	var args []string
+	for _, arg := range cmd.Args() {
+		args = append(args, fmt.Sprint(arg))
+	}
+	return args
 }
 
 // Delay returns a hook that sleeps for d before each command.

@@ -137,20 +137,12 @@ func (a *Actor) Partition() {
 	hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 		err := next(ctx, cmd)
 		var netErr *net.OpError
-		if isRenewal(cmd) && errors.As(err, &netErr) && netErr.Op == "dial" {
+		if resp.Extends(sim.Args(cmd)) && errors.As(err, &netErr) && netErr.Op == "dial" {
 			recordFailure()
 		}
 		return err
 	}
 	a.Redis().AddHook(sim.HookFunc(hook))
-}
-
-func isRenewal(cmd redis.Cmder) bool {
-	var args []string
-	for _, arg := range cmd.Args() {
-		args = append(args, fmt.Sprint(arg))
-	}
-	return resp.Extends(args)
 }
 
 // Returned records the result of a call, in the same terms for every chapter's lock.

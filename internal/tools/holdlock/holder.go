@@ -6,18 +6,17 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
-	failover "example.com/redislock/07-failover-demo/production"
+	failover "example.com/redislock/07-failover-demo"
 	"example.com/redislock/internal/locks"
 )
 
 const (
-	lockName = "demo"
-	// The locks have no renewal callback, so the holder polls its deadline.
-	deadlinePoll = 100 * time.Millisecond
+	lockName     = "demo"
 	writeTimeout = 2 * time.Second
 )
 
@@ -25,9 +24,11 @@ const (
 type holder struct {
 	chapter locks.Chapter
 	locker  locks.Locker
-	storage *failover.Guard // written only by a lock that has fencing tokens
+	storage redis.UniversalClient // written only by a lock that has fencing tokens
 	ttl     time.Duration
 	log     *log.Logger
+
+	acquired atomic.Bool
 }
 
 func newHolder(chapter locks.Chapter, nodes []redis.UniversalClient, ttl time.Duration,
@@ -36,104 +37,80 @@ func newHolder(chapter locks.Chapter, nodes []redis.UniversalClient, ttl time.Du
 	if err != nil {
 		return nil, err
 	}
-	storage := failover.NewGuard(nodes[0])
-	return &holder{chapter: chapter, locker: locker, storage: storage, ttl: ttl, log: logger}, nil
+	h := &holder{chapter: chapter, locker: locker, storage: nodes[0], ttl: ttl, log: logger}
+	nodes[0].AddHook(h.logWaiting())
+	for i, node := range nodes {
+		prefix := ""
+		if len(nodes) > 1 {
+			prefix = fmt.Sprintf("N%d: ", i+1)
+		}
+		node.AddHook(h.logRenewals(prefix))
+	}
+	return h, nil
 }
 
+// run holds the lock until ctx is cancelled or the lock is lost.
 func (h *holder) run(ctx context.Context) error {
-	reentrant := h.chapter.WithOwner != nil
-	if reentrant {
-		ctx = h.chapter.WithOwner(ctx)
-	}
-	lock, err := h.acquire(ctx)
-	if err != nil && ctx.Err() != nil {
+	err := h.locker.Do(ctx, lockName, h.ttl, h.work)
+	switch {
+	case err == nil:
+		h.log.Print("released")
+	case h.acquired.Load():
+		h.log.Printf("Do returned an error: %v", err)
+	case ctx.Err() != nil:
 		h.log.Print("stopped waiting")
-		return nil
-	}
-	if err != nil {
+	default:
 		return err
-	}
-	defer h.release(ctx, lock)
-	h.log.Printf("acquired %q, TTL %v", lockName, h.ttl)
-
-	if reentrant {
-		nested, err := h.locker.TryLock(ctx, lockName, h.ttl)
-		if err != nil {
-			return err
-		}
-		defer h.release(ctx, nested)
-		h.log.Print("acquired again by the same owner")
-	}
-
-	if fenced, ok := lock.(interface{ Fence() int64 }); ok {
-		h.write(ctx, fenced.Fence())
-		// The last write ignores a lost lock on purpose, like one that a pause has delayed.
-		defer h.write(ctx, fenced.Fence())
-	}
-
-	if lease, ok := lock.(locks.Lease); ok {
-		h.holdWithWatchdog(ctx, lease)
-	} else {
-		h.holdWithoutWatchdog(ctx)
 	}
 	return nil
 }
 
-func (h *holder) acquire(ctx context.Context) (locks.Lock, error) {
-	lock, err := h.locker.TryLock(ctx, lockName, h.ttl)
-	if !errors.Is(err, h.chapter.ErrNotAcquired) {
-		return lock, err
+// work is the critical section.
+func (h *holder) work(ctx context.Context) error {
+	h.acquired.Store(true)
+	h.log.Printf("acquired %q, TTL %v", lockName, h.ttl)
+
+	if fence := locks.Fence(ctx); fence != 0 {
+		h.write(ctx, fence)
+		// The last write ignores a lost lock on purpose, like one that a pause has delayed.
+		defer h.write(ctx, fence)
 	}
-	h.log.Print("busy, waiting")
-	return h.locker.Lock(ctx, lockName, h.ttl)
+	if reentrant := h.chapter.WithOwner != nil; reentrant {
+		return h.locker.Do(ctx, lockName, h.ttl, func(ctx context.Context) error {
+			h.log.Print("acquired again by the same owner")
+			h.hold(ctx)
+			return nil
+		})
+	}
+	h.hold(ctx)
+	return nil
 }
 
-// holdWithWatchdog logs renewals until ctx is cancelled or the lock is lost.
-func (h *holder) holdWithWatchdog(ctx context.Context, lease locks.Lease) {
-	deadline := lease.Until()
-	for lease.Context().Err() == nil {
-		// With several nodes, a single reply can move the deadline slightly without a renewal.
-		if next := lease.Until(); next.Sub(deadline) > h.ttl/10 {
-			deadline = next
-			h.log.Printf("renewed, deadline %s", deadline.Format(time.TimeOnly))
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(deadlinePoll):
-		}
+// hold returns when ctx is cancelled. Without a watchdog, that can be long after the TTL.
+func (h *holder) hold(ctx context.Context) {
+	if hasWatchdog := h.chapter.Number() >= "04"; !hasWatchdog {
+		warning := time.AfterFunc(h.ttl, func() {
+			h.log.Print("still working after the TTL: this lock neither renews nor reports a loss")
+		})
+		defer warning.Stop()
 	}
-	h.log.Printf("LOST: %v", context.Cause(lease.Context()))
-}
-
-// holdWithoutWatchdog stays in the critical section until ctx is cancelled, even past the TTL.
-func (h *holder) holdWithoutWatchdog(ctx context.Context) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(h.ttl):
-		h.log.Print("still working after the TTL: this lock neither renews nor reports a loss")
-		<-ctx.Done()
+	<-ctx.Done()
+	if cause := context.Cause(ctx); errors.Is(cause, h.chapter.ErrLockLost) {
+		h.log.Printf("LOST: %v", cause)
 	}
 }
 
 func (h *holder) write(ctx context.Context, fence int64) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)
 	defer cancel()
-	err := h.storage.Write(ctx, lockName, fmt.Sprintf("written by pid %d", os.Getpid()), fence)
+	value := fmt.Sprintf("written by pid %d", os.Getpid())
+	accepted, err := failover.Write(ctx, h.storage, lockName, value, fence)
 	switch {
-	case err == nil:
-		h.log.Printf("write with fencing token %d accepted", fence)
-	case errors.Is(err, failover.ErrStale):
-		h.log.Printf("write with fencing token %d rejected as stale", fence)
-	default:
+	case err != nil:
 		h.log.Printf("write with fencing token %d failed: %v", fence, err)
+	case accepted:
+		h.log.Printf("write with fencing token %d accepted", fence)
+	default:
+		h.log.Printf("write with fencing token %d rejected as stale", fence)
 	}
-}
-
-func (h *holder) release(ctx context.Context, lock locks.Lock) {
-	if err := lock.Unlock(ctx); err != nil {
-		h.log.Printf("release failed: %v", err)
-		return
-	}
-	h.log.Print("released")
 }

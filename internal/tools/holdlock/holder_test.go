@@ -56,11 +56,12 @@ func TestWaiterAcquiresAfterRelease(t *testing.T) {
 
 func TestLogOfHolderThatLosesTheLock(t *testing.T) {
 	for chapter, want := range map[string]string{
-		"01": "still working after the TTL.*released",
-		"03": "still working after the TTL.*release failed",
-		"04": "renewed.*LOST.*release failed",
-		"05": "acquired again.*renewed.*LOST",
-		"07": "token 1 accepted.*LOST.*token 1 rejected",
+		"01":   "still working after the TTL.*released",
+		"03":   "still working after the TTL.*error: lock lost",
+		"04":   "renewed.*renewal refused.*LOST.*error: lock lost",
+		"05":   "acquired again.*renewed.*LOST",
+		"fair": "renewed.*renewal refused.*LOST",
+		"07":   "token 1 accepted.*LOST.*token 1 rejected",
 	} {
 		t.Run(chapter, func(t *testing.T) {
 			sim.Run(t, func(w *sim.World) {

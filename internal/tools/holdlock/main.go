@@ -1,5 +1,5 @@
-// Holdlock acquires a chapter's lock, holds it until interrupted, and logs what happens to it.
-// Run it in two terminals to watch two clients contend:
+// Holdlock acquires a lock with a chapter's lock.go, or with the fair lock, holds it until
+// interrupted, and logs what happens to it. Run it in two terminals to watch two clients contend:
 //
 //	make run CH=04
 //
@@ -92,7 +92,7 @@ func run(ctx context.Context, cfg config, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(out, "%s, pid %d. Ctrl-C releases the lock; Ctrl-Z pauses, fg resumes.\n",
-		chapter.Dir, os.Getpid())
+		chapter.Name(), os.Getpid())
 	return h.run(ctx)
 }
 
@@ -105,7 +105,7 @@ func findChapter(name string) (locks.Chapter, error) {
 		last := locks.All[len(locks.All)-1].Number()
 		return locks.Chapter{}, fmt.Errorf("no chapter %q: use CH=01 to CH=%s, or CH=fair", name, last)
 	}
-	return chapter, nil
+	return chapter.Small(), nil
 }
 
 func parseAddrs(list string, chapter locks.Chapter) ([]string, error) {
