@@ -85,7 +85,6 @@ func showDiff(r *repo.Repo, args []string) error {
 	if !ok {
 		return fmt.Errorf("add %s to internal/tools/repo/lineage.go", ch.Dir)
 	}
-	d.Dir, d.Base = repo.LockerDir(d.Dir), repo.LockerDir(d.Base)
 	signal.Ignore(syscall.SIGPIPE) // Quitting the pager early is not a failure.
 	return chapterdiff.Show(r, d, os.Stdout, term.Stdout)
 }

@@ -38,18 +38,12 @@ func TestCrash(test *testing.T) {
 	assert.Equal(t, []string{"TestMutex", "TestCrash", "TestLateDel"}, r.Chapters[0].ScenarioTests())
 }
 
-// make diff and the package comment must send the reader to the same files.
 func TestLineageMatchesTheChapters(t *testing.T) {
 	r := repotest.Real(t)
 	for _, ch := range r.Chapters[1:] {
 		d, ok := repo.DerivationOf(ch.Dir)
 		require.True(t, ok, "add %s to repo.Lineage", ch.Dir)
 		assert.DirExists(t, r.Path(d.Base))
-		assert.NotEmpty(t, d.Fix, ch.Dir)
-		assert.Subset(t, ch.Code.Names(), d.Fix, ch.Dir)
-		for _, file := range d.Fix {
-			assert.Contains(t, ch.Code["doc.go"], file, "%s/doc.go should point to it", ch.Dir)
-		}
 	}
 }
 

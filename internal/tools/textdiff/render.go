@@ -14,24 +14,36 @@ import (
 	"example.com/redislock/internal/tools/gosource"
 )
 
-// Render prints a unified diff, coloured and wrapped to the terminal's width.
+// Print prints a unified diff in colour, and otherwise unchanged.
+func Print(out io.Writer, text string, pen term.Pen) {
+	for _, line := range gosource.Lines(text) {
+		fmt.Fprintln(out, styleOf(line, pen)(line))
+	}
+}
+
+// Render is like [Print], but wraps the lines to the terminal's width.
 func Render(out io.Writer, text string, pen term.Pen) {
 	width := widthOf(out)
 	for _, line := range gosource.Lines(text) {
+		style := styleOf(line, pen)
 		for _, part := range wrapDiffLine(line, width) {
-			switch {
-			case strings.HasPrefix(line, "--- "), strings.HasPrefix(line, "+++ "):
-				part = pen.Bold(part)
-			case line[0] == '@':
-				part = pen.Cyan(part)
-			case line[0] == '-':
-				part = pen.Red(part)
-			case line[0] == '+':
-				part = pen.Green(part)
-			}
-			fmt.Fprintln(out, part)
+			fmt.Fprintln(out, style(part))
 		}
 	}
+}
+
+func styleOf(line string, pen term.Pen) func(string) string {
+	switch {
+	case strings.HasPrefix(line, "--- "), strings.HasPrefix(line, "+++ "):
+		return pen.Bold
+	case line[0] == '@':
+		return pen.Cyan
+	case line[0] == '-':
+		return pen.Red
+	case line[0] == '+':
+		return pen.Green
+	}
+	return func(text string) string { return text }
 }
 
 // widthOf returns the width of out if it is a wide terminal, and otherwise the default width.
