@@ -1,4 +1,4 @@
-package compat_test
+package mixed
 
 import (
 	"context"
@@ -12,19 +12,21 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/04-watchdog/fair"
-	oldfair "example.com/redislock/internal/integration/backward-compat/testdata/released/e31c5a0/fair"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
+	v3fair "example.com/released/d3b731e/04-watchdog/fair"
+	v2fair "example.com/released/e31c5a0/04-watchdog/fair"
 )
 
 // The fair lock of e31c5a0 hands the key to the next waiter, which treats a message with its token
-// as a grant. The current one only wakes that waiter. Mixed on a healthy server, they must keep
-// mutual exclusion and make progress; FIFO order is not guaranteed.
+// as a grant. Later ones only wake that waiter. Mixed on a healthy server, they must keep mutual
+// exclusion and make progress; FIFO order is not guaranteed.
 var fairVersions = map[string]opener{
-	"old":       single(oldfair.New),
-	"new":       single(fair.New),
-	"old-named": single(oldfair.New, oldfair.WithHolder(holderName)),
-	"new-named": single(fair.New, fair.WithHolder(holderName)),
+	v2:              single(v2fair.New),
+	v3:              single(v3fair.New),
+	"current":       single(fair.New),
+	v2 + "-named":   single(v2fair.New, v2fair.WithHolder(holderName)),
+	"current-named": single(fair.New, fair.WithHolder(holderName)),
 }
 
 // Each version hands the lock to each version, and the waiter then owns the key in Redis.

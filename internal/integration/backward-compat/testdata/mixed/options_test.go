@@ -1,4 +1,6 @@
-package compat_test
+//lint:file-ignore SA1019 The deprecated import paths are under test.
+
+package mixed
 
 import (
 	"context"
@@ -8,25 +10,25 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	saferelease "example.com/redislock/03-safe-release/production"
+	naivesetnx "example.com/redislock/01-naive-setnx"
+	setnxpx "example.com/redislock/02-set-nx-px"
+	saferelease "example.com/redislock/03-safe-release"
+	watchdog "example.com/redislock/04-watchdog"
 	"example.com/redislock/04-watchdog/fair"
-	watchdog "example.com/redislock/04-watchdog/production"
-	reentrant "example.com/redislock/05-reentrant/production"
-	redlock "example.com/redislock/06-redlock/production"
-	failover "example.com/redislock/07-failover-demo/production"
-	naivesetnx "example.com/redislock/internal/deprecated/01-naive-setnx"
-	setnxpx "example.com/redislock/internal/deprecated/02-set-nx-px"
-	old03 "example.com/redislock/internal/integration/backward-compat/testdata/released/03-safe-release"
-	old04 "example.com/redislock/internal/integration/backward-compat/testdata/released/04-watchdog"
-	old06 "example.com/redislock/internal/integration/backward-compat/testdata/released/06-redlock"
-	oldfair "example.com/redislock/internal/integration/backward-compat/testdata/released/e31c5a0/fair"
+	reentrant "example.com/redislock/05-reentrant"
+	redlock "example.com/redislock/06-redlock"
+	failover "example.com/redislock/07-failover-demo"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	v1ch03 "example.com/released/9324c4e/03-safe-release"
+	v1ch04 "example.com/released/9324c4e/04-watchdog"
+	v1ch06 "example.com/released/9324c4e/06-redlock"
+	v2fair "example.com/released/e31c5a0/04-watchdog/fair"
 )
 
 // A program that fills options from a config struct passes zero for every unset field, so the
-// meaning of zero is part of the API. Each test also runs on frozen releases, to prove that it
+// meaning of zero is part of the API. Each test also runs on released locks, to prove that it
 // expects what was released.
 
 func TestZeroBackoffIsRejected(t *testing.T) {
@@ -39,8 +41,8 @@ func TestZeroBackoffIsRejected(t *testing.T) {
 		"05":          single(reentrant.New, reentrant.WithBackoff(0, 0)),
 		"06":          quorum(redlock.New, redlock.WithBackoff(0, 0)),
 		"07":          quorum(failover.New, failover.WithBackoff(0, 0)),
-		"released 03": single(old03.New, old03.WithBackoff(0, 0)),
-		"released 06": quorum(old06.New, old06.WithBackoff(0, 0)),
+		"released 03": single(v1ch03.New, v1ch03.WithBackoff(0, 0)),
+		"released 06": quorum(v1ch06.New, v1ch06.WithBackoff(0, 0)),
 	}, func(w *sim.World, node *sim.Node, l locker) {
 		_, err := l.lock(context.Background())
 		require.Error(w, err)
@@ -55,8 +57,8 @@ func TestZeroMaxHoldMeansNoLimit(t *testing.T) {
 		"05":          single(reentrant.New, reentrant.WithMaxHold(0)),
 		"06":          quorum(redlock.New, redlock.WithMaxHold(0)),
 		"07":          quorum(failover.New, failover.WithMaxHold(0)),
-		"released 04": single(old04.New, old04.WithMaxHold(0)),
-		"released 06": quorum(old06.New, old06.WithMaxHold(0)),
+		"released 04": single(v1ch04.New, v1ch04.WithMaxHold(0)),
+		"released 06": quorum(v1ch06.New, v1ch06.WithMaxHold(0)),
 	}, requireDefaultRenewal)
 }
 
@@ -67,8 +69,8 @@ func TestZeroRenewEveryMeansTheDefault(t *testing.T) {
 		"05":          single(reentrant.New, reentrant.WithRenewEvery(0)),
 		"06":          quorum(redlock.New, redlock.WithRenewEvery(0)),
 		"07":          quorum(failover.New, failover.WithRenewEvery(0)),
-		"released 04": single(old04.New, old04.WithRenewEvery(0)),
-		"released 06": quorum(old06.New, old06.WithRenewEvery(0)),
+		"released 04": single(v1ch04.New, v1ch04.WithRenewEvery(0)),
+		"released 06": quorum(v1ch06.New, v1ch06.WithRenewEvery(0)),
 	}, requireDefaultRenewal)
 }
 
@@ -79,8 +81,8 @@ func TestZeroRequestTimeoutMeansTheDefault(t *testing.T) {
 		"05":          single(reentrant.New, reentrant.WithRequestTimeout(0)),
 		"06":          quorum(redlock.New, redlock.WithRequestTimeout(0)),
 		"07":          quorum(failover.New, failover.WithRequestTimeout(0)),
-		"released 04": single(old04.New, old04.WithRequestTimeout(0)),
-		"released 06": quorum(old06.New, old06.WithRequestTimeout(0)),
+		"released 04": single(v1ch04.New, v1ch04.WithRequestTimeout(0)),
+		"released 06": quorum(v1ch06.New, v1ch06.WithRequestTimeout(0)),
 	}, func(w *sim.World, node *sim.Node, l locker) {
 		requireDefaultRenewal(w, node, l)
 
@@ -101,7 +103,7 @@ func TestZeroPatienceFailsAfterOneAttempt(t *testing.T) {
 		"05":            single(reentrant.New, reentrant.WithPatience(0)),
 		"06":            quorum(redlock.New, redlock.WithPatience(0)),
 		"07":            quorum(failover.New, failover.WithPatience(0)),
-		"released fair": single(oldfair.New, oldfair.WithPatience(0)),
+		"released fair": single(v2fair.New, v2fair.WithPatience(0)),
 	}, func(w *sim.World, node *sim.Node, l locker) {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
@@ -125,7 +127,7 @@ func TestEmptyHolderAddsNothingToTheToken(t *testing.T) {
 		"05":            single(reentrant.New, reentrant.WithHolder("")),
 		"06":            quorum(redlock.New, redlock.WithHolder("")),
 		"07":            quorum(failover.New, failover.WithHolder("")),
-		"released fair": single(oldfair.New, oldfair.WithHolder("")),
+		"released fair": single(v2fair.New, v2fair.WithHolder("")),
 	}, func(w *sim.World, _ *sim.Node, l locker) {
 		lock, err := l.tryLock(context.Background())
 		require.NoError(w, err)

@@ -1,4 +1,6 @@
-package compat_test
+//lint:file-ignore SA1019 The deprecated import paths are under test.
+
+package mixed
 
 import (
 	"context"
@@ -11,41 +13,44 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	failover "example.com/redislock/07-failover-demo/production"
-	old07 "example.com/redislock/internal/integration/backward-compat/testdata/released/07-failover-demo"
+	failover "example.com/redislock/07-failover-demo"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	v1ch07 "example.com/released/9324c4e/07-failover-demo"
+	v3ch07 "example.com/released/d3b731e/07-failover-demo"
+	v2ch07 "example.com/released/e31c5a0/07-failover-demo"
 )
 
-// Any two versions of a lock exclude each other, with or without a holder name. Each renews and
-// releases only its own key.
+// The current lock and any version of it exclude each other, with or without a holder name. Each
+// renews and releases only its own key, and continues the other's fencing counter.
 func TestRollingDeployment(t *testing.T) {
-	for _, ch := range locks.Packages {
-		released, ok := firstRelease[ch.Number()]
-		if !ok {
-			continue
-		}
-		versions := []version{
-			released,
-			current(ch, "current", locks.Options{}),
-			current(ch, "current with holder", locks.Options{Holder: holderName}),
-		}
-		if ch.Nodes == 1 {
-			versions = append(versions, releasedFair)
-		}
-		t.Run(ch.Dir, func(t *testing.T) {
-			for _, a := range versions {
-				for _, b := range versions {
-					t.Run(a.name+", "+b.name, func(t *testing.T) {
-						inSimulator(t, ch.Nodes, a, b)
-					})
-				}
+	for _, l := range lineages {
+		t.Run(l.name, func(t *testing.T) {
+			t.Parallel()
+			for _, p := range l.pairs() {
+				t.Run(p.String(), func(t *testing.T) { inSimulator(t, l.nodes, p) })
 			}
-			t.Run("real servers", func(t *testing.T) { onRealServers(t, ch.Nodes, versions) })
+			t.Run("real servers", func(t *testing.T) { onRealServers(t, l.nodes, l.pairs()) })
 		})
 	}
+}
+
+// pair has the versions that processes A and B run.
+type pair struct{ a, b version }
+
+func (p pair) String() string { return p.a.name + ", " + p.b.name }
+
+// pairs returns every ordered pair that includes a current version.
+func (l lineage) pairs() (pairs []pair) {
+	for _, current := range []version{l.current, l.currentWithHolder} {
+		pairs = append(pairs, pair{current, l.current}, pair{current, l.currentWithHolder})
+		for _, released := range l.released {
+			pairs = append(pairs, pair{current, released}, pair{released, current})
+		}
+	}
+	return pairs
 }
 
 // deployment has three clients of each node: process A's, process B's, and one for assertions.
@@ -53,7 +58,7 @@ type deployment struct {
 	a, b, admin []redis.UniversalClient
 }
 
-func inSimulator(t *testing.T, nodes int, a, b version) {
+func inSimulator(t *testing.T, nodes int, p pair) {
 	timeline.Run(t, func(w *sim.World) {
 		var d deployment
 		for range nodes {
@@ -62,13 +67,13 @@ func inSimulator(t *testing.T, nodes int, a, b version) {
 			d.b = append(d.b, w.AddClient("B", node).Redis())
 			d.admin = append(d.admin, w.AddClient("admin", node).Redis())
 		}
-		d.checkTakeover(w, a, b)
+		d.checkTakeover(w, p.a, p.b)
 	})
 }
 
 // onRealServers checks all pairs. The clients still run in virtual time, which does not advance
 // during network I/O, so a busy machine cannot cause a timeout.
-func onRealServers(t *testing.T, nodes int, versions []version) {
+func onRealServers(t *testing.T, nodes int, pairs []pair) {
 	var direct, proxied []string
 	for i := range nodes {
 		server := redistest.Start(t)
@@ -81,11 +86,9 @@ func onRealServers(t *testing.T, nodes int, versions []version) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		d := deployment{a: connect(t, proxied), b: connect(t, proxied), admin: connect(t, direct)}
-		for _, a := range versions {
-			for _, b := range versions {
-				t.Logf("%s, %s", a.name, b.name)
-				d.checkTakeover(t, a, b)
-			}
+		for _, p := range pairs {
+			t.Log(p)
+			d.checkTakeover(t, p.a, p.b)
 		}
 	})
 }
@@ -160,21 +163,19 @@ func awaitReplies() { time.Sleep(time.Millisecond) }
 
 // WithHolder stores "<random> <name> <time>", which operators and the audit parse.
 func TestHolderNameFormat(t *testing.T) {
-	versions := []version{releasedFair}
-	for _, ch := range locks.Packages {
-		if ch.Number() >= "03" {
-			versions = append(versions, current(ch, ch.Dir, locks.Options{Holder: holderName}))
-		}
+	versions := map[string]version{"released fair": releasedFair}
+	for _, l := range lineages {
+		versions[l.name] = l.currentWithHolder
 	}
-	for _, v := range versions {
-		t.Run(v.name, func(t *testing.T) {
+	for name, v := range versions {
+		t.Run(name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
 				ctx := context.Background()
 				node := w.AddNode("Redis")
 				lock, err := v.open(w, w.AddClient("A", node).Redis()).tryLock(ctx)
 				require.NoError(w, err)
 				format := "[0-9a-f]{32} pod-7__shop " + time.Now().UTC().Format(time.RFC3339)
-				if v.name == locks.Reentrant.Dir {
+				if name == "05" {
 					format = "[0-9a-f]{32}:" + format + "," + format // owner:lease,acquisition
 				}
 				assert.Regexp(w, "^"+format+"$", node.Value(lockKey))
@@ -184,17 +185,28 @@ func TestHolderNameFormat(t *testing.T) {
 	}
 }
 
+type guard interface {
+	Read(ctx context.Context, key string, fence int64) (string, error)
+	Write(ctx context.Context, key, value string, fence int64) error
+}
+
 // Old and new Guards read each other's values and reject each other's stale writes.
 func TestOldAndNewGuardsShareData(t *testing.T) {
+	t.Run(v1, func(t *testing.T) { checkGuards(t, v1ch07.NewGuard, v1ch07.ErrStale) })
+	t.Run(v2, func(t *testing.T) { checkGuards(t, v2ch07.NewGuard, v2ch07.ErrStale) })
+	t.Run(v3, func(t *testing.T) { checkGuards(t, v3ch07.NewGuard, v3ch07.ErrStale) })
+}
+
+func checkGuards[G guard](t *testing.T, openOld func(redis.UniversalClient) G, oldErrStale error) {
 	timeline.Run(t, func(w *sim.World) {
 		ctx := context.Background()
 		rdb := w.AddClient("A", w.AddNode("Redis")).Redis()
-		oldGuard, newGuard := old07.NewGuard(rdb), failover.NewGuard(rdb)
+		oldGuard, newGuard := openOld(rdb), failover.NewGuard(rdb)
 		require.NoError(w, oldGuard.Write(ctx, "order:1", "one", 1))
 		value, err := newGuard.Read(ctx, "order:1", 2)
 		require.NoError(w, err)
 		require.Equal(w, "one", value)
-		require.ErrorIs(w, oldGuard.Write(ctx, "order:1", "late", 1), old07.ErrStale)
+		require.ErrorIs(w, oldGuard.Write(ctx, "order:1", "late", 1), oldErrStale)
 		require.NoError(w, oldGuard.Write(ctx, "order:1", "three", 3))
 		require.ErrorIs(w, newGuard.Write(ctx, "order:1", "late", 2), failover.ErrStale)
 	})

@@ -1,0 +1,161 @@
+//lint:file-ignore SA1019 The deprecated import paths are under test.
+
+package mixed
+
+import (
+	saferelease "example.com/redislock/03-safe-release"
+	watchdog "example.com/redislock/04-watchdog"
+	"example.com/redislock/04-watchdog/fair"
+	reentrant "example.com/redislock/05-reentrant"
+	redlock "example.com/redislock/06-redlock"
+	failover "example.com/redislock/07-failover-demo"
+	v1ch03 "example.com/released/9324c4e/03-safe-release"
+	v1ch04 "example.com/released/9324c4e/04-watchdog"
+	v1ch05 "example.com/released/9324c4e/05-reentrant"
+	v1ch06 "example.com/released/9324c4e/06-redlock"
+	v1ch07 "example.com/released/9324c4e/07-failover-demo"
+	v3ch03 "example.com/released/d3b731e/03-safe-release"
+	v3ch04 "example.com/released/d3b731e/04-watchdog"
+	v3fair "example.com/released/d3b731e/04-watchdog/fair"
+	v3ch05 "example.com/released/d3b731e/05-reentrant"
+	v3ch06 "example.com/released/d3b731e/06-redlock"
+	v3ch07 "example.com/released/d3b731e/07-failover-demo"
+	v2ch03 "example.com/released/e31c5a0/03-safe-release"
+	v2ch04 "example.com/released/e31c5a0/04-watchdog"
+	v2fair "example.com/released/e31c5a0/04-watchdog/fair"
+	v2ch05 "example.com/released/e31c5a0/05-reentrant"
+	v2ch06 "example.com/released/e31c5a0/06-redlock"
+	v2ch07 "example.com/released/e31c5a0/07-failover-demo"
+)
+
+// version is one release of one lock.
+type version struct {
+	name                      string
+	open                      opener
+	errNotAcquired, errStolen error
+}
+
+// lineage has a lock's current version, and the released ones that may run beside it.
+type lineage struct {
+	name                       string
+	nodes                      int
+	current, currentWithHolder version
+	released                   []version
+}
+
+// holderName has characters that a lock must escape.
+const holderName = "pod-7, shop"
+
+var releasedFair = version{
+	v2 + " fair with holder", single(v2fair.New, v2fair.WithHolder(holderName)),
+	v2fair.ErrNotAcquired, v2fair.ErrStolen,
+}
+
+var lineages = []lineage{
+	{
+		name:  "03",
+		nodes: 1,
+		current: version{
+			"current", single(saferelease.New),
+			saferelease.ErrNotAcquired, saferelease.ErrStolen,
+		},
+		currentWithHolder: version{
+			"current with holder", single(saferelease.New, saferelease.WithHolder(holderName)),
+			saferelease.ErrNotAcquired, saferelease.ErrStolen,
+		},
+		released: []version{
+			{v1, single(v1ch03.New), v1ch03.ErrNotAcquired, v1ch03.ErrStolen},
+			{v2, single(v2ch03.New), v2ch03.ErrNotAcquired, v2ch03.ErrStolen},
+			{v3, single(v3ch03.New), v3ch03.ErrNotAcquired, v3ch03.ErrStolen},
+			releasedFair,
+		},
+	},
+	{
+		name:  "04",
+		nodes: 1,
+		current: version{
+			"current", single(watchdog.New),
+			watchdog.ErrNotAcquired, watchdog.ErrStolen,
+		},
+		currentWithHolder: version{
+			"current with holder", single(watchdog.New, watchdog.WithHolder(holderName)),
+			watchdog.ErrNotAcquired, watchdog.ErrStolen,
+		},
+		released: []version{
+			{v1, single(v1ch04.New), v1ch04.ErrNotAcquired, v1ch04.ErrStolen},
+			{v2, single(v2ch04.New), v2ch04.ErrNotAcquired, v2ch04.ErrStolen},
+			{v3, single(v3ch04.New), v3ch04.ErrNotAcquired, v3ch04.ErrStolen},
+			releasedFair,
+		},
+	},
+	{
+		name:  "fair",
+		nodes: 1,
+		current: version{
+			"current", single(fair.New),
+			fair.ErrNotAcquired, fair.ErrStolen,
+		},
+		currentWithHolder: version{
+			"current with holder", single(fair.New, fair.WithHolder(holderName)),
+			fair.ErrNotAcquired, fair.ErrStolen,
+		},
+		released: []version{
+			{v1, single(v1ch04.New), v1ch04.ErrNotAcquired, v1ch04.ErrStolen}, // had no fair lock
+			{v2, single(v2fair.New), v2fair.ErrNotAcquired, v2fair.ErrStolen},
+			{v3, single(v3fair.New), v3fair.ErrNotAcquired, v3fair.ErrStolen},
+			releasedFair,
+		},
+	},
+	{
+		name:  "05",
+		nodes: 1,
+		current: version{
+			"current", single(reentrant.New),
+			reentrant.ErrNotAcquired, reentrant.ErrStolen,
+		},
+		currentWithHolder: version{
+			"current with holder", single(reentrant.New, reentrant.WithHolder(holderName)),
+			reentrant.ErrNotAcquired, reentrant.ErrStolen,
+		},
+		released: []version{
+			{v1, single(v1ch05.New), v1ch05.ErrNotAcquired, v1ch05.ErrStolen},
+			{v2, single(v2ch05.New), v2ch05.ErrNotAcquired, v2ch05.ErrStolen},
+			{v3, single(v3ch05.New), v3ch05.ErrNotAcquired, v3ch05.ErrStolen},
+			releasedFair,
+		},
+	},
+	{
+		name:  "06",
+		nodes: 3,
+		current: version{
+			"current", quorum(redlock.New),
+			redlock.ErrNotAcquired, redlock.ErrStolen,
+		},
+		currentWithHolder: version{
+			"current with holder", quorum(redlock.New, redlock.WithHolder(holderName)),
+			redlock.ErrNotAcquired, redlock.ErrStolen,
+		},
+		released: []version{
+			{v1, quorum(v1ch06.New), v1ch06.ErrNotAcquired, v1ch06.ErrStolen},
+			{v2, quorum(v2ch06.New), v2ch06.ErrNotAcquired, v2ch06.ErrStolen},
+			{v3, quorum(v3ch06.New), v3ch06.ErrNotAcquired, v3ch06.ErrStolen},
+		},
+	},
+	{
+		name:  "07",
+		nodes: 3,
+		current: version{
+			"current", quorum(failover.New),
+			failover.ErrNotAcquired, failover.ErrStolen,
+		},
+		currentWithHolder: version{
+			"current with holder", quorum(failover.New, failover.WithHolder(holderName)),
+			failover.ErrNotAcquired, failover.ErrStolen,
+		},
+		released: []version{
+			{v1, quorum(v1ch07.New), v1ch07.ErrNotAcquired, v1ch07.ErrStolen},
+			{v2, quorum(v2ch07.New), v2ch07.ErrNotAcquired, v2ch07.ErrStolen},
+			{v3, quorum(v3ch07.New), v3ch07.ErrNotAcquired, v3ch07.ErrStolen},
+		},
+	},
+}
