@@ -1,0 +1,105 @@
+package main
+
+import (
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/tools/gosource"
+	"example.com/redislock/internal/tools/repo"
+)
+
+// beforeProduction is the last release in which a chapter's own package was the production lock.
+const beforeProduction = "d3b731e"
+
+func skipUnlessLong(t *testing.T) {
+	if os.Getenv("REDISLOCK_LONG") == "" {
+		t.Skip("slow: set REDISLOCK_LONG=1")
+	}
+}
+
+// The released tests are external tests that import example.com/redislock/NN-chapter. In the
+// workspace that is the current code, so they run against it as they are, beside their testdata.
+func TestReleasedTestsPass(t *testing.T) {
+	skipUnlessLong(t)
+	t.Parallel()
+	root := rootWithHistory(t)
+	work, err := workspace(root)
+	require.NoError(t, err)
+
+	release := filepath.Join(work, beforeProduction)
+	chapters, err := fs.Glob(os.DirFS(release), "0*")
+	require.NoError(t, err)
+	require.Len(t, chapters, 7)
+	goTest := func(t *testing.T, dir string, files ...string) {
+		args := append([]string{"test", "-vet=off", "-count=1"}, files...)
+		run(t, filepath.Join(release, dir), workspaceEnv(work), "go", args...)
+	}
+	for _, dir := range chapters {
+		t.Run(dir, func(t *testing.T) {
+			goTest(t, dir, "lock_test.go", "bug_test.go", "example_test.go")
+		})
+	}
+	t.Run("fair", func(t *testing.T) {
+		goTest(t, "04-watchdog/fair", "lock_test.go", "example_test.go")
+	})
+}
+
+// Copies that the release's own make lift wrote are updated in place by the current one.
+func TestLiftedCopiesUpdateCleanly(t *testing.T) {
+	skipUnlessLong(t)
+	if _, err := exec.LookPath("make"); err != nil {
+		t.Skip("make is not installed")
+	}
+	t.Parallel()
+	root := rootWithHistory(t)
+	release := t.TempDir()
+	require.NoError(t, os.CopyFS(release, releasedFiles(t, root, beforeProduction)))
+
+	// With this repository's requirements, the module has nothing to download.
+	shop := t.TempDir()
+	module := gosource.Files(readFiles(t, os.DirFS(root), "go.mod", "go.sum"))
+	module["go.mod"] = strings.Replace(module["go.mod"], repo.ModulePath, "shop", 1)
+	require.NoError(t, module.Write(shop))
+
+	for _, lock := range []string{"03", "04", "fair", "05", "06", "07"} {
+		t.Run(lock, func(t *testing.T) {
+			dest := filepath.Join(shop, "lock"+lock)
+			lift := []string{"lift", "CH=" + lock, "DEST=" + dest, "WITH=monitor"}
+			run(t, release, repo.CleanEnv(), "make", lift...)
+			before := inspectCopy(t, dest)
+
+			run(t, root, repo.CleanEnv(), "make", append(lift, "FORCE=1")...)
+			after := inspectCopy(t, dest)
+			assert.NotEqual(t, before.header, after.header, "the copy was not updated")
+			assert.Equal(t, before.packageName, after.packageName)
+			assert.Equal(t, before.files, after.files, "a file was added, removed or backed up")
+			run(t, dest, repo.CleanEnv(), "go", "vet", "./...") // also compiles the tests
+		})
+	}
+}
+
+// liftedCopy describes a directory that make lift wrote.
+type liftedCopy struct {
+	header      string // the first line of lock.go, which names its origin
+	packageName string
+	files       []string
+}
+
+func inspectCopy(t *testing.T, dir string) liftedCopy {
+	source, err := gosource.ReadText(filepath.Join(dir, "lock.go"))
+	require.NoError(t, err)
+	c := liftedCopy{header: gosource.Lines(source)[0], packageName: gosource.PackageName(source)}
+	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, err error) error {
+		c.files = append(c.files, name)
+		return err
+	})
+	require.NoError(t, err)
+	return c
+}
