@@ -15,6 +15,8 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          fetch-depth: 0 # the compatibility tests build the released locks from history
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
           go-version-file: go.mod
@@ -26,6 +28,7 @@ jobs:
         env:
           ROUNDS: 3
           REDISLOCK_LONG: 1
+          REDISLOCK_REQUIRE_HISTORY: 1
           GO_REDIS_NEWEST: latest
 
   vulnerabilities:
