@@ -51,6 +51,18 @@ func TestAcquireSetsTTLInMilliseconds(t *testing.T) {
 	})
 }
 
+// This is a deliberate bug, which chapter 02 fixes.
+func TestKeyHasNoTTLUntilTheSecondCommand(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		intercept(t, rdb, "pexpire", func(func() error) error { return io.EOF })
+		acquired, err := naivesetnx.Acquire(t.Context(), rdb, key, ttl)
+		assert.ErrorIs(t, err, io.EOF)
+		assert.False(t, acquired)
+		assert.True(t, server.Exists(key))
+		assert.Zero(t, server.TTL(key))
+	})
+}
+
 func TestShortTTLIsRejected(t *testing.T) {
 	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
 		for _, short := range []time.Duration{-time.Second, 0, 30, 9 * time.Millisecond} {

@@ -35,7 +35,8 @@ func (g *generator) mutations(p page, args []string) (string, error) {
 		if err != nil {
 			return "", fmt.Errorf("mutation %d: %w", n, err)
 		}
-		fmt.Fprintf(&out, "**%d.** `%s` in `%s`:\n\n", n, m.Decl, mutant.File)
+		file := strings.TrimPrefix(ch.CodeDir+"/"+mutant.File, ch.Dir+"/")
+		fmt.Fprintf(&out, "**%d.** `%s` in `%s`:\n\n", n, m.Decl, file)
 		fmt.Fprintf(&out, "%s\n", fence("diff", expandTabs(mutant.Diff)))
 		fmt.Fprint(&out, "<details><summary>What goes wrong?</summary>\n\n")
 		fmt.Fprintf(&out, "%s`%s` fails.\n\n</details>\n\n", term.Wrap(m.Effect, ""), m.Fails[0])

@@ -1,5 +1,5 @@
-// Package mutation implements make mutate. It puts deliberate bugs into a chapter's lock and checks
-// that the chapter's tests catch them.
+// Package mutation implements make mutate. It puts deliberate bugs into a chapter's production
+// lock, or into its lock.go if it has none, and checks that the chapter's tests catch them.
 //
 // It never changes the chapter's files: a mutated lock is compiled with go test -overlay.
 package mutation
@@ -17,7 +17,7 @@ import (
 )
 
 // Mutation is a deliberate bug that a chapter's own tests must catch. A chapter lists its mutations
-// in testdata/mutations.txt, one paragraph each:
+// in that lock's testdata/mutations.txt, one paragraph each:
 //
 //	in Lock.Unlock
 //	- context.WithoutCancel(ctx)

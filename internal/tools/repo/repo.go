@@ -29,7 +29,7 @@ type Chapter struct {
 	Number    string         // "03"
 	Dir       string         // "03-safe-release"
 	Previous  string         // the previous lock's number; "00", a local mutex, for the first
-	CodeDir   string         // the package that make mutate changes
+	CodeDir   string         // the package that make mutate changes: the production lock, if any
 	Code      gosource.Files // that package without its tests
 	Scenarios []Scenario
 }
@@ -47,8 +47,8 @@ func Load(root string) (*Repo, error) {
 	previous := "00"
 	for _, dir := range dirs {
 		ch := Chapter{Number: dir[:2], Dir: dir, Previous: previous, CodeDir: dir}
-		if _, err := os.Stat(r.Path(LockerDir(dir))); err == nil {
-			ch.CodeDir = LockerDir(dir)
+		if _, err := os.Stat(r.Path(dir + "/production")); err == nil {
+			ch.CodeDir = dir + "/production"
 		}
 		if ch.Code, err = gosource.ReadPackage(r.Path(ch.CodeDir)); err != nil {
 			return nil, err
