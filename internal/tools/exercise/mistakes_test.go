@@ -127,7 +127,7 @@ var mistakes = map[string][]mistake{
 			},
 			{"select {", "select { case <-deadline.C: return"},
 		}},
-		{"start ignored", "The first deadline counts from start", []edit{
+		{"start ignored", "The first deadline counts from when the acquire was sent", []edit{
 			{"-time.Since(start)", ""},
 		}},
 		{"counted from the reply", "Later deadlines count from when the renewal was sent", []edit{

@@ -74,11 +74,18 @@ func (c *call) expect(want bool, reason string) {
 	}
 }
 
+// expectFailure waits for the call, which must return false, with or without an error.
+func (c *call) expectFailure(reason string) {
+	if c.within(callTimeout).ok {
+		c.trial.fail("%s returned true; want false, because %s.", c.name, reason)
+	}
+}
+
 // expectError waits for the call, which must return an error. Any error will do.
-func (c *call) expectError() {
+func (c *call) expectError(reason string) {
 	c.within(callTimeout)
 	if c.err == nil {
-		c.trial.fail("Redis replied with an error, but %s returned a nil error.", c.name)
+		c.trial.fail("%s returned a nil error, although %s.", c.name, reason)
 	}
 }
 
@@ -89,5 +96,5 @@ func (tr *trial) expectOutageError(paused *call) {
 	}
 	tr.node.FailCommands(outageReply)
 	tr.a.Resume()
-	paused.expectError()
+	paused.expectError("Redis replied with an error")
 }

@@ -8,14 +8,14 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Chapter01 is a lock without tokens.
-type Chapter01 struct {
-	Acquire func(ctx context.Context, rdb *redis.Client, key string,
+// Lock01 is a lock without tokens.
+type Lock01 struct {
+	Acquire func(ctx context.Context, rdb redis.UniversalClient, key string,
 		ttl time.Duration) (bool, error)
-	Release func(ctx context.Context, rdb *redis.Client, key string) error
+	Release func(ctx context.Context, rdb redis.UniversalClient, key string) error
 }
 
-func (s Chapter01) requirements() []requirement {
+func (s Lock01) requirements() []requirement {
 	l := lock{
 		acquireFunc: func(ctx context.Context, h *hold) (bool, error) {
 			return s.Acquire(ctx, h.client.rdb, h.key, h.ttl)

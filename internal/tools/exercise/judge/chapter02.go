@@ -2,28 +2,152 @@ package judge
 
 import (
 	"context"
+	"errors"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 )
 
-// Chapter02 is a lock that identifies its holder by a token.
-type Chapter02 struct {
-	Acquire func(ctx context.Context, rdb *redis.Client, key string,
-		ttl time.Duration) (string, bool, error)
-	Release func(ctx context.Context, rdb *redis.Client, key, token string) (bool, error)
+// Lock02 is a lock that identifies its holder by a token, which Do chooses.
+type Lock02 struct {
+	Acquire func(ctx context.Context, rdb redis.UniversalClient, key, token string,
+		ttl time.Duration) (bool, error)
+	Release func(ctx context.Context, rdb redis.UniversalClient, key, token string) (bool, error)
+	Do      func(ctx context.Context, rdb redis.UniversalClient, name string, ttl time.Duration,
+		work func(context.Context) error) error
+	ErrLost error
 }
 
-func (s Chapter02) requirements() []requirement { return s.lock().tokenRequirements() }
+func (s Lock02) requirements() []requirement {
+	l := Lock03{Acquire: s.Acquire, Release: s.Release}.lock()
+	return slices.Concat(l.tokenRequirements(), []requirement{
+		{"Do holds the lock while the work runs, and then releases it", s.holdsDuringWork},
+		{"Do releases the lock even if ctx is cancelled", s.releasesAfterCancel},
+		{"Do waits for a busy lock", s.waits},
+		{"Do skips the work if it cannot acquire the lock", s.skipsWork},
+		{"Every acquisition has its own token", s.choosesUniqueTokens},
+		{"Do returns ErrLost if the work outlived the TTL", s.reportsLoss},
+	})
+}
 
-func (s Chapter02) lock() lock {
-	return lock{
-		acquireFunc: func(ctx context.Context, h *hold) (acquired bool, err error) {
-			h.token, acquired, err = s.Acquire(ctx, h.client.rdb, h.key, h.ttl)
-			return acquired, err
-		},
-		releaseFunc: func(ctx context.Context, h *hold) (bool, error) {
-			return s.Release(ctx, h.client.rdb, h.key, h.token)
-		},
+// job is a call to Do. Its work runs until the scenario ends it.
+type job struct {
+	*call
+	cancel  context.CancelFunc
+	started chan struct{}
+	outcome chan error
+}
+
+func (s Lock02) do(tr *trial, c *client) job {
+	ctx, cancel := context.WithCancel(tr.ctx)
+	j := job{cancel: cancel, started: make(chan struct{}), outcome: make(chan error)}
+	work := func(context.Context) error {
+		tr.note(c, "starts the work")
+		close(j.started)
+		select {
+		case err := <-j.outcome:
+			return err
+		case <-tr.ctx.Done():
+			return nil
+		}
 	}
+	j.call = tr.start(c, "Do", func() (bool, error) {
+		return true, s.Do(ctx, c.rdb, strings.TrimPrefix(key, "lock:"), ttl, work)
+	})
+	return j
+}
+
+func (j job) expectStarted() job {
+	select {
+	case <-j.started:
+	case <-j.done:
+		j.trial.fail("%s returned %v without running the work.", j.name, j.err)
+	case <-time.After(callTimeout):
+		j.trial.fail("%s did not run the work, although the lock is free.", j.name)
+	}
+	return j
+}
+
+func (j job) expectNotStarted() {
+	select {
+	case <-j.started:
+		j.trial.fail("%s ran the work without holding the lock.", j.name)
+	default:
+	}
+}
+
+// finish makes the work return err, and waits for Do.
+func (j job) finish(err error) *call {
+	j.outcome <- err
+	return j.within(callTimeout)
+}
+
+func (s Lock02) holdsDuringWork(tr *trial) {
+	j := s.do(tr, tr.a).expectStarted()
+	tr.expectTTL(tr.node, ttl)
+	j.finish(nil).result()
+	tr.expectTTL(tr.node, 0)
+}
+
+func (s Lock02) releasesAfterCancel(tr *trial) {
+	j := s.do(tr, tr.a).expectStarted()
+	tr.note(tr.a, "cancels ctx")
+	j.cancel()
+	errWork := errors.New("the work failed")
+	err := j.finish(errWork).err
+	tr.expectTTL(tr.node, 0)
+	if !errors.Is(err, errWork) {
+		tr.fail("A's Do returned %v; want the work's error.", err)
+	}
+}
+
+func (s Lock02) waits(tr *trial) {
+	holder := s.do(tr, tr.a).expectStarted()
+	waiter := s.do(tr, tr.b)
+	tr.sleep(100 * time.Millisecond)
+	waiter.expectNotStarted()
+	holder.finish(nil).result()
+	waiter.expectStarted().finish(nil).result()
+}
+
+func (s Lock02) skipsWork(tr *trial) {
+	s.do(tr, tr.a).expectStarted()
+	waiter := s.do(tr, tr.b)
+	tr.note(tr.b, "cancels ctx")
+	waiter.cancel()
+	tr.sleep(time.Second)
+	waiter.expectNotStarted()
+	waiter.expectError("its ctx was cancelled while it waited")
+
+	tr.node.FailCommands(outageReply)
+	failed := s.do(tr, tr.b)
+	failed.expectNotStarted()
+	failed.expectError("Redis replied with an error")
+}
+
+func (s Lock02) choosesUniqueTokens(tr *trial) {
+	seen := map[string]bool{}
+	for _, c := range []*client{tr.a, tr.b, tr.a} {
+		s.do(tr, c).expectStarted()
+		token := tr.node.Value(key)
+		if seen[token] {
+			tr.fail("Two acquisitions got the same token, %q, so the earlier holder can release "+
+				"the later one's lock.", token)
+		}
+		seen[token] = true
+		// Eviction takes no time, unlike expiry, so it also exposes timestamps used as tokens.
+		tr.node.Delete(key)
+	}
+}
+
+func (s Lock02) reportsLoss(tr *trial) {
+	slow := s.do(tr, tr.a).expectStarted()
+	tr.sleep(ttl + time.Second)
+	s.do(tr, tr.b).expectStarted()
+	if err := slow.finish(nil).err; !errors.Is(err, s.ErrLost) {
+		tr.fail("A's Do returned %v; want ErrLost, because its key had expired.", err)
+	}
+	tr.expectTTL(tr.node, ttl)
 }

@@ -2,92 +2,145 @@ package judge
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 )
 
-// Chapter04 is a watchdog.
-type Chapter04 struct {
-	Renew func(ctx context.Context, rdb *redis.Client, key, token string,
+// Lock04 is a lock with a watchdog.
+type Lock04 struct {
+	Acquire func(ctx context.Context, rdb redis.UniversalClient, key, token string,
+		ttl time.Duration) (time.Time, bool, error)
+	Renew func(ctx context.Context, rdb redis.UniversalClient, key, token string,
 		ttl time.Duration) (bool, error)
-	Watch func(ctx context.Context, rdb *redis.Client, key, token string,
-		start time.Time, ttl time.Duration) context.Context
+	Watch func(ctx context.Context, rdb redis.UniversalClient, key, token string,
+		deadline time.Time, ttl time.Duration) context.Context
+	ErrLost error
 }
 
-func (s Chapter04) requirements() []requirement {
+func (s Lock04) requirements() []requirement {
+	l := lock{
+		acquireFunc: func(ctx context.Context, h *hold) (acquired bool, err error) {
+			h.deadline, acquired, err = s.Acquire(ctx, h.client.rdb, h.key, h.token, h.ttl)
+			return acquired, err
+		},
+		renewFunc: func(ctx context.Context, h *hold) (bool, error) {
+			return s.Renew(ctx, h.client.rdb, h.key, h.token, h.ttl)
+		},
+		watchFunc: func(ctx context.Context, h *hold) context.Context {
+			return s.Watch(ctx, h.client.rdb, h.key, h.token, h.deadline, h.ttl)
+		},
+	}
+	return slices.Concat(
+		l.acquireRequirements(),
+		[]requirement{{"Acquire stores the token in the key", l.storesToken}},
+		l.deadlineRequirements(),
+		l.renewRequirements(),
+		l.watchRequirements(),
+		[]requirement{{"Watch gives ErrLost as the cause of a loss", l.cancelsWith(s.ErrLost)}},
+	)
+}
+
+func (l lock) deadlineRequirements() []requirement {
 	return []requirement{
-		{"Renew resets the holder's TTL", s.resetsTTL},
-		{"Renew does not recreate an expired key", s.reportsExpiry},
-		{"Renew leaves another client's lock unchanged", s.respectsHolder},
-		{"Renew is atomic", s.renewsAtomically},
-		{"Renew returns Redis errors", s.returnsErrors},
-		{"Watch keeps the lock for longer than its TTL", s.keepsLock},
-		{"Watch stops renewing when ctx is cancelled", s.stopsRenewing},
-		{"Watch survives a short outage", s.survivesOutage},
-		{"Watch cancels the context when the lock is lost", s.cancelsOnLoss},
-		{"Watch cancels in time when renewals fail", s.cancelsDuringOutage},
-		{"Watch cancels in time when Redis hangs", s.cancelsDuringHang},
-		{"The first deadline counts from start", s.countsFromStart},
-		{"Later deadlines count from when the renewal was sent", s.countsFromSend},
+		{"The deadline allows for elapsed time and clock drift", l.computesDeadline},
+		{"A reply that comes after the deadline is an error", l.rejectsLateReply},
 	}
 }
 
-func (Chapter04) acquire(tr *trial, c *client) *hold {
-	h := c.newHold()
-	tr.set(c.rdb, h)
-	return h
+func (l lock) renewRequirements() []requirement {
+	return []requirement{
+		{"Renew resets the holder's TTL", l.resetsTTL},
+		{"Renew does not recreate an expired key", l.renewReportsExpiry},
+		{"Renew leaves another client's lock unchanged", l.renewRespectsHolder},
+		{"Renew is atomic", l.renewsAtomically},
+		{"Renew returns Redis errors", l.renewReturnsErrors},
+	}
 }
 
-func (s Chapter04) renew(tr *trial, h *hold) *call {
-	return tr.start(h.client, "Renew", func() (bool, error) {
-		return s.Renew(tr.ctx, h.client.rdb, h.key, h.token, h.ttl)
-	})
+// roundTrip is slow, but within the time that a quorum lock waits for a node.
+const roundTrip = 100 * time.Millisecond
+
+func (l lock) computesDeadline(tr *trial) {
+	tr.delayReplies(tr.a, roundTrip)
+	h := l.mustAcquire(tr, tr.a)
+	margin := (tr.node.TTL(key) - time.Until(h.deadline)).Round(time.Millisecond)
+	if margin < 0 {
+		tr.fail("The deadline is %v after the key expires.", -margin)
+	}
+	if margin < ttl/100 {
+		tr.fail("The deadline is %v before the key expires; want at least %v, 1%% of the TTL.",
+			margin, ttl/100)
+	}
+	if margin > ttl/2 {
+		tr.fail("The deadline leaves the holder less than half of the TTL.")
+	}
 }
 
-func (s Chapter04) resetsTTL(tr *trial) {
-	h := s.acquire(tr, tr.a)
+func (l lock) rejectsLateReply(tr *trial) {
+	tr.delayReplies(tr.a, roundTrip)
+	h := tr.a.newHold()
+	h.ttl = roundTrip / 2
+	const reason = "its key expired before the reply arrived"
+	late := l.acquire(tr, h)
+	late.expectFailure(reason)
+	late.expectError(reason)
+}
+
+// expectUnchanged checks that a renewal has left the key's value as it was.
+func (tr *trial) expectUnchanged(value string) {
+	if tr.node.Value(key) != value {
+		tr.fail("A's Renew changed the key's value.")
+	}
+}
+
+func (l lock) resetsTTL(tr *trial) {
+	h := l.mustAcquire(tr, tr.a)
+	value := tr.node.Value(key)
 	tr.sleep(ttl / 2)
 	h.ttl = 40500 * time.Millisecond
-	s.renew(tr, h).expect(true, "A holds the lock")
+	l.renew(tr, h).expect(true, "A holds the lock")
 	tr.expectTTL(tr.node, h.ttl)
-	tr.expectHolder(tr.node, h)
+	tr.expectUnchanged(value)
 }
 
-func (s Chapter04) reportsExpiry(tr *trial) {
-	h := s.acquire(tr, tr.a)
+func (l lock) renewReportsExpiry(tr *trial) {
+	h := l.mustAcquire(tr, tr.a)
 	tr.sleep(ttl + time.Second)
-	s.renew(tr, h).expect(false, "the key has expired")
+	l.renew(tr, h).expect(false, "the key has expired")
 	tr.expectTTL(tr.node, 0)
 }
 
-func (s Chapter04) respectsHolder(tr *trial) {
-	old := s.acquire(tr, tr.a)
+func (l lock) renewRespectsHolder(tr *trial) {
+	old := l.mustAcquire(tr, tr.a)
 	tr.sleep(ttl + time.Second)
-	current := s.acquire(tr, tr.b)
+	l.mustAcquire(tr, tr.b)
+	value := tr.node.Value(key)
 	tr.sleep(ttl / 2)
-	s.renew(tr, old).expect(false, "B holds the lock")
-	tr.expectHolder(tr.node, current)
+	l.renew(tr, old).expect(false, "B holds the lock")
+	tr.expectUnchanged(value)
 	tr.expectTTL(tr.node, ttl/2)
 }
 
-func (s Chapter04) renewsAtomically(tr *trial) {
-	old := s.acquire(tr, tr.a)
+func (l lock) renewsAtomically(tr *trial) {
+	old := l.mustAcquire(tr, tr.a)
 	tr.a.PauseBefore(tr.faultTarget())
-	paused := s.renew(tr, old)
+	paused := l.renew(tr, old)
 	tr.sleep(ttl + time.Second)
-	current := s.acquire(tr, tr.b)
+	l.mustAcquire(tr, tr.b)
+	value := tr.node.Value(key)
 	tr.sleep(ttl / 2)
 	tr.a.Resume()
 	paused.result()
-	tr.expectHolder(tr.node, current)
+	tr.expectUnchanged(value)
 	if tr.node.TTL(key) > ttl/2 {
 		tr.fail("A's Renew extended B's lock. The check and the renewal must be atomic.")
 	}
 }
 
-func (s Chapter04) returnsErrors(tr *trial) {
-	h := s.acquire(tr, tr.a)
+func (l lock) renewReturnsErrors(tr *trial) {
+	h := l.mustAcquire(tr, tr.a)
 	tr.a.PauseBefore(tr.faultTarget())
-	tr.expectOutageError(s.renew(tr, h))
+	tr.expectOutageError(l.renew(tr, h))
 }

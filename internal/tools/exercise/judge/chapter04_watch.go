@@ -2,11 +2,25 @@ package judge
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
 	"example.com/redislock/internal/sim"
 )
+
+func (l lock) watchRequirements() []requirement {
+	return []requirement{
+		{"Watch keeps the lock for longer than its TTL", l.keepsLock},
+		{"Watch stops renewing when ctx is cancelled", l.stopsRenewing},
+		{"Watch survives a short outage", l.survivesOutage},
+		{"Watch cancels the context when the lock is lost", l.cancelsOnLoss},
+		{"Watch cancels in time when renewals fail", l.cancelsDuringOutage},
+		{"Watch cancels in time when Redis hangs", l.cancelsDuringHang},
+		{"The first deadline counts from when the acquire was sent", l.countsFromStart},
+		{"Later deadlines count from when the renewal was sent", l.countsFromSend},
+	}
+}
 
 // watchdog is a lock that A holds under the solution's Watch.
 type watchdog struct {
@@ -15,13 +29,12 @@ type watchdog struct {
 	stop  context.CancelFunc // cancels the context passed to Watch
 }
 
-func (s Chapter04) acquireAndWatch(tr *trial, h *hold) watchdog {
-	start := time.Now()
-	tr.set(h.client.rdb, h)
+func (l lock) acquireAndWatch(tr *trial, h *hold) watchdog {
+	l.acquire(tr, h).expect(true, "the lock is free")
 	ctx, stop := context.WithCancel(tr.ctx)
 	w := watchdog{trial: tr, stop: stop}
 	tr.start(h.client, "Watch", func() (bool, error) {
-		w.held = s.Watch(ctx, h.client.rdb, h.key, h.token, start, h.ttl)
+		w.held = l.watchFunc(ctx, h)
 		return true, nil
 	}).result()
 	if w.held == nil {
@@ -68,14 +81,14 @@ func (w watchdog) pauseBeforeRenewal() {
 	w.trial.fail("Watch sent no renewal within %v.", ttl)
 }
 
-func (s Chapter04) keepsLock(tr *trial) {
+func (l lock) keepsLock(tr *trial) {
 	h := tr.a.newHold()
 	h.ttl = 3 * time.Second // exposes a fixed renewal interval
-	s.acquireAndWatch(tr, h).expectHeldFor(10 * h.ttl)
+	l.acquireAndWatch(tr, h).expectHeldFor(10 * h.ttl)
 }
 
-func (s Chapter04) stopsRenewing(tr *trial) {
-	w := s.acquireAndWatch(tr, tr.a.newHold())
+func (l lock) stopsRenewing(tr *trial) {
+	w := l.acquireAndWatch(tr, tr.a.newHold())
 	w.expectHeldFor(ttl + time.Second)
 	tr.note(tr.a, "cancels ctx")
 	w.stop()
@@ -87,8 +100,8 @@ func (s Chapter04) stopsRenewing(tr *trial) {
 	tr.expectTTL(tr.node, 0)
 }
 
-func (s Chapter04) survivesOutage(tr *trial) {
-	w := s.acquireAndWatch(tr, tr.a.newHold())
+func (l lock) survivesOutage(tr *trial) {
+	w := l.acquireAndWatch(tr, tr.a.newHold())
 	w.pauseBeforeRenewal()
 	tr.node.FailCommands(outageReply)
 	tr.a.Resume()
@@ -97,11 +110,11 @@ func (s Chapter04) survivesOutage(tr *trial) {
 	w.expectHeldFor(2 * ttl)
 }
 
-func (s Chapter04) cancelsOnLoss(tr *trial) {
-	w := s.acquireAndWatch(tr, tr.a.newHold())
+func (l lock) cancelsOnLoss(tr *trial) {
+	w := l.acquireAndWatch(tr, tr.a.newHold())
 	w.pauseBeforeRenewal()
 	tr.node.Delete(key)
-	s.acquire(tr, tr.b)
+	l.mustAcquire(tr, tr.b)
 	tr.a.Resume()
 	tr.sleep(time.Second)
 	if w.held.Err() == nil {
@@ -109,15 +122,15 @@ func (s Chapter04) cancelsOnLoss(tr *trial) {
 	}
 }
 
-func (s Chapter04) cancelsDuringOutage(tr *trial) {
-	w := s.acquireAndWatch(tr, tr.a.newHold())
+func (l lock) cancelsDuringOutage(tr *trial) {
+	w := l.acquireAndWatch(tr, tr.a.newHold())
 	w.expectHeldFor(ttl + time.Second)
 	tr.node.FailCommands(outageReply)
 	w.expectCancelledBeforeExpiry()
 }
 
-func (s Chapter04) cancelsDuringHang(tr *trial) {
-	w := s.acquireAndWatch(tr, tr.a.newHold())
+func (l lock) cancelsDuringHang(tr *trial) {
+	w := l.acquireAndWatch(tr, tr.a.newHold())
 	w.expectHeldFor(ttl + time.Second)
 	tr.node.Hang()
 	w.expectCancelledBeforeExpiry()
@@ -126,17 +139,31 @@ func (s Chapter04) cancelsDuringHang(tr *trial) {
 // slowReply exceeds any reasonable margin for clock drift, so a margin cannot hide a late start.
 const slowReply = 4 * time.Second
 
-func (s Chapter04) countsFromStart(tr *trial) {
+func (l lock) countsFromStart(tr *trial) {
 	tr.delayReplies(tr.a, slowReply)
-	w := s.acquireAndWatch(tr, tr.a.newHold())
+	w := l.acquireAndWatch(tr, tr.a.newHold())
 	tr.node.Hang()
 	w.expectCancelledBeforeExpiry()
 }
 
-func (s Chapter04) countsFromSend(tr *trial) {
-	w := s.acquireAndWatch(tr, tr.a.newHold())
+func (l lock) countsFromSend(tr *trial) {
+	w := l.acquireAndWatch(tr, tr.a.newHold())
 	tr.delayReplies(tr.a, slowReply)
 	tr.sleep(ttl)
 	tr.node.Hang()
 	w.expectCancelledBeforeExpiry()
+}
+
+func (l lock) cancelsWith(errLost error) func(*trial) {
+	return func(tr *trial) {
+		refuseRenewals := func() { tr.node.Delete(key) }
+		for _, lose := range []func(){refuseRenewals, tr.node.Hang} {
+			w := l.acquireAndWatch(tr, tr.a.newHold())
+			lose()
+			tr.sleep(ttl)
+			if cause := context.Cause(w.held); !errors.Is(cause, errLost) {
+				tr.fail("context.Cause returned %q; want ErrLost, which Do looks for.", cause)
+			}
+		}
+	}
 }

@@ -8,22 +8,38 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Chapter05 is a reentrant lock.
-type Chapter05 struct {
-	Acquire func(ctx context.Context, rdb *redis.Client, key, owner, token string,
+// Lock05 is a reentrant lock.
+type Lock05 struct {
+	Acquire func(ctx context.Context, rdb redis.UniversalClient, key, owner, token string,
+		ttl time.Duration) (time.Time, bool, error)
+	Release func(ctx context.Context, rdb redis.UniversalClient, key, token string) (bool, error)
+	Renew   func(ctx context.Context, rdb redis.UniversalClient, key, token string,
 		ttl time.Duration) (bool, error)
-	Release func(ctx context.Context, rdb *redis.Client, key, owner, token string) (bool, error)
 }
 
-func (s Chapter05) requirements() []requirement {
+func (s Lock05) requirements() []requirement {
 	l := lock{
-		acquireFunc: func(ctx context.Context, h *hold) (bool, error) {
-			return s.Acquire(ctx, h.client.rdb, h.key, h.client.owner, h.token, h.ttl)
+		acquireFunc: func(ctx context.Context, h *hold) (acquired bool, err error) {
+			c := h.client
+			h.deadline, acquired, err = s.Acquire(ctx, c.rdb, h.key, c.owner, h.token, h.ttl)
+			return acquired, err
 		},
 		releaseFunc: func(ctx context.Context, h *hold) (bool, error) {
-			return s.Release(ctx, h.client.rdb, h.key, h.client.owner, h.token)
+			return s.Release(ctx, h.client.rdb, h.key, h.token)
+		},
+		renewFunc: func(ctx context.Context, h *hold) (bool, error) {
+			return s.Renew(ctx, h.client.rdb, h.key, h.token, h.ttl)
 		},
 	}
+	return slices.Concat(
+		l.reentryRequirements(),
+		l.deadlineRequirements(),
+		l.renewRequirements(),
+		[]requirement{{"Renew never shortens the TTL", l.renewKeepsLongerTTL}},
+	)
+}
+
+func (l lock) reentryRequirements() []requirement {
 	return slices.Concat(l.tokenRequirements(), []requirement{
 		{"The owner can acquire the lock again", l.reenters},
 		{"Only the last Release frees the lock", l.freesAfterLastRelease},
@@ -82,4 +98,14 @@ func (l lock) releaseIsIdempotent(tr *trial) {
 	l.release(tr, nested).expect(true, "this hold had not been released yet")
 	l.release(tr, nested).expect(false, "this hold was already released")
 	l.acquire(tr, tr.b.newHold()).expect(false, "A still has its outer hold")
+}
+
+func (l lock) renewKeepsLongerTTL(tr *trial) {
+	l.mustAcquire(tr, tr.a)
+	nested := tr.a.newHold()
+	nested.ttl = 5 * time.Second
+	tr.note(tr.a, "uses ttl "+nested.ttl.String())
+	l.acquire(tr, nested).expect(true, "the same owner holds the lock")
+	l.renew(tr, nested).expect(true, "this hold has not been released")
+	tr.expectTTL(tr.node, ttl)
 }

@@ -10,36 +10,70 @@ import (
 	"example.com/redislock/internal/sim"
 )
 
-// Chapter06 is Redlock.
-type Chapter06 struct {
-	Acquire func(ctx context.Context, nodes []*redis.Client, key, token string,
-		ttl time.Duration) (time.Time, bool)
-	Release func(ctx context.Context, nodes []*redis.Client, key, token string)
+// Lock06 is Redlock.
+type Lock06 struct {
+	Acquire func(ctx context.Context, nodes []redis.UniversalClient, key, token string,
+		ttl time.Duration) (time.Time, bool, error)
+	Release func(ctx context.Context, nodes []redis.UniversalClient,
+		key, token string) (bool, error)
+	Renew func(ctx context.Context, nodes []redis.UniversalClient, key, token string,
+		ttl time.Duration) (bool, error)
 }
 
-func (s Chapter06) requirements() []requirement {
+func (s Lock06) requirements() []requirement {
+	l := lock{
+		acquireFunc: func(ctx context.Context, h *hold) (acquired bool, err error) {
+			nodes := universal(h.client.nodes...)
+			h.deadline, acquired, err = s.Acquire(ctx, nodes, h.key, h.token, h.ttl)
+			return acquired, err
+		},
+		releaseFunc: func(ctx context.Context, h *hold) (bool, error) {
+			return s.Release(ctx, universal(h.client.nodes...), h.key, h.token)
+		},
+		renewFunc: func(ctx context.Context, h *hold) (bool, error) {
+			return s.Renew(ctx, universal(h.client.nodes...), h.key, h.token, h.ttl)
+		},
+	}
+	return append(l.quorumRequirements(),
+		requirement{"A reply that comes after the deadline is an error", func(tr *trial) {
+			tr.useNodes(3)
+			l.rejectsLateReply(tr)
+		}},
+		requirement{"An outage is an error, and a busy lock is not", l.reportsOutage},
+		requirement{"Renew and Release need a majority", l.needsMajority},
+		requirement{"Hung nodes do not block a client that ignores ctx", func(tr *trial) {
+			l.survivesHang(tr, tr.connectNodes(5, func(*redis.Options) {}))
+		}},
+	)
+}
+
+func (l lock) quorumRequirements() []requirement {
 	return []requirement{
-		{"Acquire succeeds on a majority of the nodes", s.acquiresOnMajority},
-		{"Half of the nodes are not a majority", s.failsOnHalf},
-		{"Nodes that are down count against the quorum", s.failsOnMinority},
-		{"Release deletes the holder's keys and no others", s.releases},
-		{"Release is atomic", s.releasesAtomically},
-		{"Hung nodes block neither Acquire nor Release", s.toleratesHungNodes},
-		{"A failed Acquire removes its keys", s.rollsBack},
-		{"The deadline allows for elapsed time and clock drift", s.computesDeadline},
-		{"Acquire fails if its deadline has already passed", s.failsAfterDeadline},
+		{"Acquire succeeds on a majority of the nodes", l.acquiresOnMajority},
+		{"Half of the nodes are not a majority", l.failsOnHalf},
+		{"Nodes that are down count against the quorum", l.failsOnMinority},
+		{"Release deletes the holder's keys and no others", l.releasesOwnKeys},
+		{"Release is atomic", l.releasesNodeAtomically},
+		{"Hung nodes block neither Acquire nor Release", l.toleratesHungNodes},
+		{"A failed Acquire removes its keys", l.rollsBack},
+		{"The deadline allows for elapsed time and clock drift", l.computesQuorumDeadline},
+		{"Acquire fails if its deadline has already passed", l.failsAfterDeadline},
 	}
 }
 
-// useNodes grows the trial to count nodes and connects both clients to all of them.
+// useNodes is connectNodes with go-redis clients that honour context deadlines.
 func (tr *trial) useNodes(count int) []*sim.Node {
+	return tr.connectNodes(count, func(opts *redis.Options) { opts.ContextTimeoutEnabled = true })
+}
+
+// connectNodes grows the trial to count nodes and connects both clients to all of them.
+func (tr *trial) connectNodes(count int, option func(*redis.Options)) []*sim.Node {
 	for n := 2; n <= count; n++ {
 		tr.world.AddNode(strconv.Itoa(n))
 	}
-	honourDeadlines := func(opts *redis.Options) { opts.ContextTimeoutEnabled = true }
 	for _, c := range []*client{tr.a, tr.b} {
 		for _, node := range tr.world.Nodes() {
-			c.nodes = append(c.nodes, c.Connect(node, c.configure, honourDeadlines).(*redis.Client))
+			c.nodes = append(c.nodes, c.Connect(node, c.configure, option).(*redis.Client))
 		}
 	}
 	return tr.world.Nodes()
@@ -64,26 +98,12 @@ func (tr *trial) expectNoKeys(nodes []*sim.Node, h *hold) {
 	}
 }
 
-func (s Chapter06) acquire(tr *trial, h *hold) *call {
-	return tr.start(h.client, "Acquire", func() (acquired bool, _ error) {
-		h.deadline, acquired = s.Acquire(tr.ctx, h.client.nodes, h.key, h.token, h.ttl)
-		return acquired, nil
-	})
-}
-
-func (s Chapter06) release(tr *trial, h *hold) *call {
-	return tr.start(h.client, "Release", func() (bool, error) {
-		s.Release(tr.ctx, h.client.nodes, h.key, h.token)
-		return true, nil
-	})
-}
-
-func (s Chapter06) acquiresOnMajority(tr *trial) {
+func (l lock) acquiresOnMajority(tr *trial) {
 	nodes := tr.useNodes(3)
 	other := tr.occupy(1)
 	h := tr.a.newHold()
 	h.ttl = 2500 * time.Millisecond
-	s.acquire(tr, h).expect(true, "two of the three nodes are free")
+	l.acquire(tr, h).expect(true, "two of the three nodes are free")
 	if nodes[0].Value(key) != other.token {
 		tr.fail("A overwrote B's key on node 1.")
 	}
@@ -94,38 +114,38 @@ func (s Chapter06) acquiresOnMajority(tr *trial) {
 	}
 }
 
-func (s Chapter06) failsOnHalf(tr *trial) {
+func (l lock) failsOnHalf(tr *trial) {
 	tr.useNodes(4)
 	tr.occupy(2)
-	s.acquire(tr, tr.a.newHold()).expect(false, "B has two of the four nodes")
+	l.acquire(tr, tr.a.newHold()).expect(false, "B has two of the four nodes")
 }
 
-func (s Chapter06) failsOnMinority(tr *trial) {
+func (l lock) failsOnMinority(tr *trial) {
 	for _, node := range tr.useNodes(5)[2:] {
 		node.Crash()
 	}
-	s.acquire(tr, tr.a.newHold()).expect(false, "only two of the five nodes are up")
+	l.acquire(tr, tr.a.newHold()).expectFailure("only two of the five nodes are up")
 }
 
-func (s Chapter06) releases(tr *trial) {
+func (l lock) releasesOwnKeys(tr *trial) {
 	nodes := tr.useNodes(5)
 	other := tr.occupy(1)
 	h := tr.a.newHold()
-	s.acquire(tr, h).expect(true, "four of the five nodes are free")
+	l.acquire(tr, h).expect(true, "four of the five nodes are free")
 	tr.sleep(time.Second)
-	s.release(tr, h).result()
+	l.release(tr, h).result()
 	tr.expectNoKeys(nodes, h)
 	if nodes[0].Value(key) != other.token {
 		tr.fail("A's Release deleted B's key on node 1.")
 	}
 }
 
-func (s Chapter06) releasesAtomically(tr *trial) {
+func (l lock) releasesNodeAtomically(tr *trial) {
 	tr.useNodes(1)
 	h := tr.a.newHold()
-	s.acquire(tr, h).expect(true, "the only node is free")
+	l.acquire(tr, h).expect(true, "the only node is free")
 	tr.a.PauseBefore(tr.faultTarget())
-	paused := s.release(tr, h)
+	paused := l.release(tr, h)
 	tr.node.Delete(key)
 	next := tr.occupy(1)
 	tr.a.Resume()
@@ -133,23 +153,24 @@ func (s Chapter06) releasesAtomically(tr *trial) {
 	tr.expectHolder(tr.node, next)
 }
 
-func (s Chapter06) toleratesHungNodes(tr *trial) {
+func (l lock) toleratesHungNodes(tr *trial) { l.survivesHang(tr, tr.useNodes(5)) }
+
+func (l lock) survivesHang(tr *trial, nodes []*sim.Node) {
 	const limit = time.Second + time.Millisecond // A timeout of exactly one second passes.
-	nodes := tr.useNodes(5)
 	nodes[0].Hang()
 	nodes[1].Hang()
 	h := tr.a.newHold()
-	s.acquire(tr, h).within(limit).expect(true, "three of the five nodes are healthy")
+	l.acquire(tr, h).within(limit).expect(true, "three of the five nodes are healthy")
 	tr.sleep(time.Second)
-	s.release(tr, h).within(limit)
+	l.release(tr, h).within(limit)
 	tr.expectNoKeys(nodes, h)
 
 	nodes[2].Hang()
 	h = tr.a.newHold()
-	s.acquire(tr, h).within(limit).expect(false, "only two of the five nodes are healthy")
+	l.acquire(tr, h).within(limit).expectFailure("only two of the five nodes are healthy")
 }
 
-func (s Chapter06) rollsBack(tr *trial) {
+func (l lock) rollsBack(tr *trial) {
 	nodes := tr.useNodes(5)
 	other := tr.occupy(2)
 	nodes[2].Hang() // uses up the timeout, so the rollback needs a new one
@@ -159,7 +180,7 @@ func (s Chapter06) rollsBack(tr *trial) {
 		tr.a.LoseReply(tr.faultTarget(), 1)
 	}
 	h := tr.a.newHold()
-	s.acquire(tr, h).expect(false, "only two of the five nodes can grant the lock")
+	l.acquire(tr, h).expectFailure("only two of the five nodes can grant the lock")
 	tr.expectNoKeys(nodes, h)
 	for _, node := range nodes[:2] {
 		if node.Value(key) != other.token {
@@ -168,12 +189,12 @@ func (s Chapter06) rollsBack(tr *trial) {
 	}
 }
 
-func (s Chapter06) computesDeadline(tr *trial) {
+func (l lock) computesQuorumDeadline(tr *trial) {
 	tr.useNodes(3)
 	tr.delayReplies(tr.a, 9*time.Millisecond)
 	h := tr.a.newHold()
 	start := time.Now()
-	s.acquire(tr, h).expect(true, "all nodes are free")
+	l.acquire(tr, h).expect(true, "all nodes are free")
 	validity := h.deadline.Sub(start).Round(time.Millisecond)
 	if limit := ttl - ttl/100; validity > limit {
 		tr.fail("The deadline is %v after the first request; want at most %v, the TTL minus 1%%.",
@@ -184,10 +205,34 @@ func (s Chapter06) computesDeadline(tr *trial) {
 	}
 }
 
-func (s Chapter06) failsAfterDeadline(tr *trial) {
+func (l lock) failsAfterDeadline(tr *trial) {
 	tr.useNodes(3)
-	tr.delayReplies(tr.a, 9*time.Millisecond)
 	h := tr.a.newHold()
-	h.ttl = 8 * time.Millisecond
-	s.acquire(tr, h).expect(false, "the keys expired before the replies arrived")
+	h.ttl = 10 * time.Millisecond // the shortest that checkTTL allows
+	tr.delayReplies(tr.a, h.ttl)
+	l.acquire(tr, h).expectFailure("the keys expired before the replies arrived")
+}
+
+func (l lock) reportsOutage(tr *trial) {
+	nodes := tr.useNodes(3)
+	other := tr.occupy(2)
+	nodes[2].FailCommands(outageReply)
+	l.acquire(tr, tr.a.newHold()).expect(false, "B has two of the three nodes")
+	nodes[1].FailCommands(outageReply)
+	const reason = "two of the three nodes failed"
+	l.acquire(tr, tr.a.newHold()).expectError(reason)
+	l.renew(tr, other).expectError(reason)
+	l.release(tr, other).expectError(reason)
+}
+
+func (l lock) needsMajority(tr *trial) {
+	nodes := tr.useNodes(3)
+	h := tr.occupy(2)
+	l.renew(tr, h).expect(true, "B has two of the three nodes")
+	l.release(tr, h).expect(true, "B had two of the three nodes")
+
+	h = tr.occupy(2)
+	nodes[0].Delete(key)
+	l.renew(tr, h).expect(false, "B has only one of the three nodes")
+	l.release(tr, h).expect(false, "B had only one of the three nodes")
 }

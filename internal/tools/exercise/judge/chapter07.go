@@ -8,33 +8,56 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Chapter07 is a lock with fencing tokens, and a storage that checks them.
-type Chapter07 struct {
-	Acquire func(ctx context.Context, rdb *redis.Client, key, token string,
-		ttl time.Duration) (int64, bool, error)
-	Read func(ctx context.Context, storage *redis.Client, key string,
+// grant is the underlying type of Grant, which the solution declares in its own package.
+type grant = struct {
+	Fence    int64
+	Deadline time.Time
+}
+
+// Lock07 is a lock with fencing tokens, and a storage that checks them. The lock is judged on one
+// node.
+type Lock07[Grant ~grant] struct {
+	Acquire func(ctx context.Context, nodes []redis.UniversalClient, key, token string,
+		ttl time.Duration) (Grant, bool, error)
+	Read func(ctx context.Context, storage redis.UniversalClient, name string,
 		fence int64) (string, error)
-	Write func(ctx context.Context, storage *redis.Client, key, value string,
+	Write func(ctx context.Context, storage redis.UniversalClient, name, value string,
 		fence int64) (bool, error)
 }
 
-func (s Chapter07) requirements() []requirement {
-	l := lock{acquireFunc: func(ctx context.Context, h *hold) (acquired bool, err error) {
-		h.fence, acquired, err = s.Acquire(ctx, h.client.rdb, h.key, h.token, h.ttl)
+func (s Lock07[Grant]) requirements() []requirement {
+	l := lock{acquireFunc: func(ctx context.Context, h *hold) (bool, error) {
+		g, acquired, err := s.Acquire(ctx, universal(h.client.rdb), h.key, h.token, h.ttl)
+		h.fence = grant(g).Fence
+		h.deadline = grant(g).Deadline
 		return acquired, err
 	}}
+	data := storage{
+		readFunc: func(ctx context.Context, rdb *redis.Client, name string,
+			fence int64) (string, error) {
+			return s.Read(ctx, rdb, name, fence)
+		},
+		writeFunc: func(ctx context.Context, rdb *redis.Client, name, value string,
+			fence int64) (bool, error) {
+			return s.Write(ctx, rdb, name, value, fence)
+		},
+	}
+	// An Acquire that checks its deadline fails after any long pause, which hides a wrong order.
+	// Eviction takes no time.
+	evictions := []requirement{
+		{"An eviction before a command cannot reorder the tokens", l.ordersDespiteEarlyEviction},
+		{"An eviction before a reply cannot reorder the tokens", l.ordersDespiteLateEviction},
+	}
+	return slices.Concat(
+		l.fenceRequirements(), evictions, l.deadlineRequirements(), data.requirements())
+}
+
+func (l lock) fenceRequirements() []requirement {
 	return slices.Concat(l.acquireRequirements(), []requirement{
 		{"A crash never leaves a key without a TTL", l.survivesCrash},
 		{"Every holder gets a higher fencing token", l.fenceIncreases},
 		{"A pause before a command cannot reorder the tokens", l.ordersDespitePausedRequest},
 		{"A pause before a reply cannot reorder the tokens", l.ordersDespitePausedReply},
-		{"The current holder can read and write repeatedly", s.storesValues},
-		{"Write rejects a token lower than an earlier Write's", s.rejectsAfterWrite},
-		{"Write rejects a token lower than an earlier Read's", s.rejectsAfterRead},
-		{"A stale Read never lowers the highest token", s.keepsHighestToken},
-		{"Write is atomic", s.writesAtomically},
-		{"No stale write slips in during a Read", s.readsAtomically},
-		{"Read and Write return storage errors", s.returnsErrors},
 	})
 }
 
@@ -61,24 +84,34 @@ func (l lock) fenceIncreases(tr *trial) {
 
 func (l lock) ordersDespitePausedRequest(tr *trial) {
 	tr.a.PauseBefore(tr.faultTarget())
-	l.overtakePausedAcquire(tr)
+	l.overtakePausedAcquire(tr, func() { tr.sleep(ttl + time.Second) })
 }
 
 func (l lock) ordersDespitePausedReply(tr *trial) {
 	tr.a.PauseAfter(tr.faultTarget())
-	l.overtakePausedAcquire(tr)
+	l.overtakePausedAcquire(tr, func() { tr.sleep(ttl + time.Second) })
 }
 
-// overtakePausedAcquire lets B hold the lock for a whole lease while A is paused in Acquire.
-func (l lock) overtakePausedAcquire(tr *trial) {
+func (l lock) ordersDespiteEarlyEviction(tr *trial) {
+	tr.a.PauseBefore(tr.faultTarget())
+	l.overtakePausedAcquire(tr, func() { tr.node.Delete(key) })
+}
+
+func (l lock) ordersDespiteLateEviction(tr *trial) {
+	tr.a.PauseAfter(tr.faultTarget())
+	l.overtakePausedAcquire(tr, func() { tr.node.Delete(key) })
+}
+
+// overtakePausedAcquire lets B acquire the lock and lose it again while A is paused in Acquire.
+func (l lock) overtakePausedAcquire(tr *trial, loseKey func()) {
 	holdA := tr.a.newHold()
 	paused := l.acquire(tr, holdA)
-	tr.sleep(ttl + time.Second)
+	loseKey()
 	holdB := l.mustAcquire(tr, tr.b)
-	tr.sleep(ttl + time.Second)
+	loseKey()
 	tr.a.Resume()
-	if !paused.result() {
-		return
+	if !paused.within(callTimeout).ok {
+		return // After such a pause, an error is as correct as "busy".
 	}
 	if tr.node.Value(key) == holdA.token {
 		tr.expectFenceOrder(holdB, holdA)

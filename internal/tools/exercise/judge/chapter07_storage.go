@@ -1,8 +1,29 @@
 package judge
 
 import (
+	"context"
 	"fmt"
+
+	"github.com/redis/go-redis/v9"
 )
+
+// storage is the half of chapter 07 that checks fencing tokens.
+type storage struct {
+	readFunc  func(context.Context, *redis.Client, string, int64) (string, error)
+	writeFunc func(context.Context, *redis.Client, string, string, int64) (bool, error)
+}
+
+func (s storage) requirements() []requirement {
+	return []requirement{
+		{"The current holder can read and write repeatedly", s.storesValues},
+		{"Write rejects a token lower than an earlier Write's", s.rejectsAfterWrite},
+		{"Write rejects a token lower than an earlier Read's", s.rejectsAfterRead},
+		{"A stale Read never lowers the highest token", s.keepsHighestToken},
+		{"Write is atomic", s.writesAtomically},
+		{"No stale write slips in during a Read", s.readsAtomically},
+		{"Read and Write return storage errors", s.returnsErrors},
+	}
+}
 
 // In these scenarios the trial's node is the storage. A is the stale holder and B the current one.
 const (
@@ -14,25 +35,25 @@ const (
 )
 
 // read stores the result in value when the call returns.
-func (s Chapter07) read(tr *trial, c *client, fence int64, value *string) *call {
+func (s storage) read(tr *trial, c *client, fence int64, value *string) *call {
 	return tr.start(c, fmt.Sprintf("Read(%d)", fence), func() (_ bool, err error) {
-		*value, err = s.Read(tr.ctx, c.rdb, dataKey, fence)
+		*value, err = s.readFunc(tr.ctx, c.rdb, dataKey, fence)
 		return true, err
 	})
 }
 
-func (s Chapter07) write(tr *trial, c *client, value string, fence int64) *call {
+func (s storage) write(tr *trial, c *client, value string, fence int64) *call {
 	return tr.start(c, fmt.Sprintf("Write(%q, %d)", value, fence), func() (bool, error) {
-		return s.Write(tr.ctx, c.rdb, dataKey, value, fence)
+		return s.writeFunc(tr.ctx, c.rdb, dataKey, value, fence)
 	})
 }
 
-func (s Chapter07) mustWrite(tr *trial, c *client, value string, fence int64) {
+func (s storage) mustWrite(tr *trial, c *client, value string, fence int64) {
 	s.write(tr, c, value, fence).expect(true, "the storage has seen no higher token")
 }
 
 // expectValue reads as the current holder.
-func (s Chapter07) expectValue(tr *trial, want string) {
+func (s storage) expectValue(tr *trial, want string) {
 	var got string
 	s.read(tr, tr.b, currentFence, &got).result()
 	if got != want {
@@ -40,18 +61,18 @@ func (s Chapter07) expectValue(tr *trial, want string) {
 	}
 }
 
-func (s Chapter07) storesValues(tr *trial) {
+func (s storage) storesValues(tr *trial) {
 	s.expectValue(tr, "")
 	for _, value := range []string{"first", "second"} {
 		s.mustWrite(tr, tr.b, value, currentFence)
 		s.expectValue(tr, value)
 	}
 	tr.start(tr.a, "Write to another key", func() (bool, error) {
-		return s.Write(tr.ctx, tr.a.rdb, "price", "other", 1)
+		return s.writeFunc(tr.ctx, tr.a.rdb, "price", "other", 1)
 	}).expect(true, "each key has its own highest token")
 }
 
-func (s Chapter07) rejectsAfterWrite(tr *trial) {
+func (s storage) rejectsAfterWrite(tr *trial) {
 	s.mustWrite(tr, tr.a, "old", staleFence)
 	s.mustWrite(tr, tr.b, "new", currentFence)
 	for range 2 { // The first rejection must not lower the highest token.
@@ -60,13 +81,13 @@ func (s Chapter07) rejectsAfterWrite(tr *trial) {
 	s.expectValue(tr, "new")
 }
 
-func (s Chapter07) rejectsAfterRead(tr *trial) {
+func (s storage) rejectsAfterRead(tr *trial) {
 	s.mustWrite(tr, tr.a, "old", staleFence)
 	s.expectValue(tr, "old")
 	s.write(tr, tr.a, "stale", staleFence).expect(false, "B has read with a higher token")
 }
 
-func (s Chapter07) keepsHighestToken(tr *trial) {
+func (s storage) keepsHighestToken(tr *trial) {
 	tr.a.PauseBefore(tr.faultTarget())
 	paused := s.read(tr, tr.a, staleFence, new(string))
 	if !tr.faultFired.Load() {
@@ -78,7 +99,7 @@ func (s Chapter07) keepsHighestToken(tr *trial) {
 	s.write(tr, tr.a, "stale", staleFence).expect(false, "B has read with a higher token")
 }
 
-func (s Chapter07) writesAtomically(tr *trial) {
+func (s storage) writesAtomically(tr *trial) {
 	tr.a.PauseBefore(tr.faultTarget())
 	paused := s.write(tr, tr.a, "stale", staleFence)
 	s.mustWrite(tr, tr.b, "new", currentFence)
@@ -87,7 +108,7 @@ func (s Chapter07) writesAtomically(tr *trial) {
 	s.expectValue(tr, "new")
 }
 
-func (s Chapter07) readsAtomically(tr *trial) {
+func (s storage) readsAtomically(tr *trial) {
 	s.mustWrite(tr, tr.a, "old", staleFence)
 	tr.b.PauseBefore(tr.faultTarget())
 	var value string
@@ -100,8 +121,8 @@ func (s Chapter07) readsAtomically(tr *trial) {
 	}
 }
 
-func (s Chapter07) returnsErrors(tr *trial) {
+func (s storage) returnsErrors(tr *trial) {
 	tr.node.FailCommands(outageReply)
-	s.read(tr, tr.b, currentFence, new(string)).expectError()
-	s.write(tr, tr.b, "new", currentFence).expectError()
+	s.read(tr, tr.b, currentFence, new(string)).expectError("the storage replied with an error")
+	s.write(tr, tr.b, "new", currentFence).expectError("the storage replied with an error")
 }

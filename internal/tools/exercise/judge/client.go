@@ -57,6 +57,15 @@ func (tr *trial) delayReplies(c *client, d time.Duration) {
 	c.replyDelay.Store(int64(d))
 }
 
+// universal converts nodes to the type that a quorum lock takes.
+func universal(nodes ...*redis.Client) []redis.UniversalClient {
+	var clients []redis.UniversalClient
+	for _, node := range nodes {
+		clients = append(clients, node)
+	}
+	return clients
+}
+
 func (c *client) flooded() bool { return c.requests.Load() > maxRequests }
 
 // clientConn applies a client's reply delay and request limit.
@@ -83,7 +92,8 @@ type hold struct {
 	token  string
 	ttl    time.Duration
 
-	deadline time.Time // chapter 06
+	sent     time.Time // for Chapter04
+	deadline time.Time // from chapter 04 on
 	fence    int64     // chapter 07
 }
 

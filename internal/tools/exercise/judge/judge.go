@@ -12,7 +12,8 @@ import (
 	"example.com/redislock/internal/sim"
 )
 
-// Solution holds the functions of one exercise. Each chapter has a type for it, such as Chapter01.
+// Solution holds the functions of one exercise. Each chapter has a type with the signatures of its
+// lock.go, such as Lock01.
 type Solution interface {
 	requirements() []requirement
 }

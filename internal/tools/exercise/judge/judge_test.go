@@ -3,25 +3,25 @@ package judge
 import (
 	"testing"
 
-	ch01 "example.com/redislock/internal/tools/exercise/chapters/01"
-	ch02 "example.com/redislock/internal/tools/exercise/chapters/02"
-	ch03 "example.com/redislock/internal/tools/exercise/chapters/03"
-	ch04 "example.com/redislock/internal/tools/exercise/chapters/04"
-	ch05 "example.com/redislock/internal/tools/exercise/chapters/05"
-	ch06 "example.com/redislock/internal/tools/exercise/chapters/06"
-	ch07 "example.com/redislock/internal/tools/exercise/chapters/07"
+	ch01 "example.com/redislock/01-naive-setnx"
+	ch02 "example.com/redislock/02-set-nx-px"
+	ch03 "example.com/redislock/03-safe-release"
+	ch04 "example.com/redislock/04-watchdog"
+	ch05 "example.com/redislock/05-reentrant"
+	ch06 "example.com/redislock/06-redlock"
+	ch07 "example.com/redislock/07-failover-demo"
 )
 
 // Wrong and alternative solutions are tested by TestJudges in the parent package.
-func TestReferenceSolutionsMeetEveryRequirement(t *testing.T) {
+func TestChaptersMeetEveryRequirement(t *testing.T) {
 	solutions := []Solution{
-		Chapter01{Acquire: ch01.Acquire, Release: ch01.Release},
-		Chapter02{Acquire: ch02.Acquire, Release: ch02.Release},
-		Chapter03{Acquire: ch03.Acquire, Release: ch03.Release},
-		Chapter04{Renew: ch04.Renew, Watch: ch04.Watch},
-		Chapter05{Acquire: ch05.Acquire, Release: ch05.Release},
-		Chapter06{Acquire: ch06.Acquire, Release: ch06.Release},
-		Chapter07{Acquire: ch07.Acquire, Read: ch07.Read, Write: ch07.Write},
+		Lock01{ch01.Acquire, ch01.Release},
+		Lock02{ch02.Acquire, ch02.Release, ch02.Do, ch02.ErrLost},
+		Lock03{ch03.Acquire, ch03.Release},
+		Lock04{ch04.Acquire, ch04.Renew, ch04.Watch, ch04.ErrLost},
+		Lock05{ch05.Acquire, ch05.Release, ch05.Renew},
+		Lock06{ch06.Acquire, ch06.Release, ch06.Renew},
+		Lock07[ch07.Grant]{ch07.Acquire, ch07.Read, ch07.Write},
 	}
 	for _, solution := range solutions {
 		for _, r := range solution.requirements() {

@@ -7,10 +7,13 @@ import (
 	"time"
 )
 
-// lock adapts a single-node solution to the scenarios that several chapters share.
+// lock adapts a solution to the scenarios that several chapters share. A chapter sets the functions
+// that its scenarios call.
 type lock struct {
 	acquireFunc func(context.Context, *hold) (bool, error)
 	releaseFunc func(context.Context, *hold) (bool, error)
+	renewFunc   func(context.Context, *hold) (bool, error)
+	watchFunc   func(context.Context, *hold) context.Context
 }
 
 func (l lock) acquire(tr *trial, h *hold) *call {
@@ -19,6 +22,10 @@ func (l lock) acquire(tr *trial, h *hold) *call {
 
 func (l lock) release(tr *trial, h *hold) *call {
 	return tr.start(h.client, "Release", func() (bool, error) { return l.releaseFunc(tr.ctx, h) })
+}
+
+func (l lock) renew(tr *trial, h *hold) *call {
+	return tr.start(h.client, "Renew", func() (bool, error) { return l.renewFunc(tr.ctx, h) })
 }
 
 func (l lock) mustAcquire(tr *trial, c *client) *hold {
@@ -62,6 +69,8 @@ func (l lock) setsTTL(tr *trial) {
 	other.key = "lock:invoice"
 	l.acquire(tr, other).expect(true, "it uses a different key")
 }
+
+func (l lock) storesToken(tr *trial) { tr.expectHolder(tr.node, l.mustAcquire(tr, tr.a)) }
 
 func (l lock) respectsHolder(tr *trial) {
 	l.mustAcquire(tr, tr.a)
