@@ -2,6 +2,7 @@ package exercise
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -18,7 +19,7 @@ import (
 // candidate is a solution and the verdict that it deserves.
 type candidate struct {
 	name    string
-	code    string
+	code    gosource.Files
 	failure string // part of the judge's output, or "" if the solution is correct
 }
 
@@ -55,37 +56,68 @@ func TestJudges(t *testing.T) {
 	}
 }
 
+// A mistake quotes lock.go, so a change there can make it stale.
+func TestMistakesApply(t *testing.T) {
+	for number, list := range mistakes {
+		e := load(t, number)
+		for _, m := range list {
+			m.apply(t, e.reference)
+		}
+	}
+}
+
 func candidates(t *testing.T, e *Exercise) []candidate {
 	skeleton, err := e.skeleton()
 	require.NoError(t, err)
-	alternative := repotest.ReadFile(t, "chapters/"+e.number+"/testdata/alternative.go")
 	all := []candidate{
 		{name: "reference", code: e.reference},
-		{name: "alternative", code: alternative},
-		{name: "skeleton", code: skeleton[solutionFile], failure: "not implemented"},
+		{name: "alternative", code: alternative(t, *e)},
+		{name: "skeleton", code: skeleton, failure: "not implemented"},
 	}
 	for _, m := range mistakes[e.number] {
-		code := e.reference
-		for _, edit := range m.edits {
-			require.Equal(t, 1, strings.Count(code, edit.old), "%s: %q", m.name, edit.old)
-			code = strings.Replace(code, edit.old, edit.new, 1)
-		}
-		all = append(all, candidate{name: m.name, code: code, failure: m.violates + " ... FAILED"})
+		all = append(all, candidate{m.name, m.apply(t, e.reference), m.violates + " ... FAILED"})
 	}
 	return all
+}
+
+// alternative returns the skeleton with the functions of alternative.go in place of its stubs.
+func alternative(t *testing.T, e Exercise) gosource.Files {
+	e.outline.omitted = e.outline.names()
+	code, err := e.skeleton()
+	require.NoError(t, err)
+	text := repotest.ReadFile(t, "chapters/"+e.number+"/testdata/alternative.go")
+	code["alternative.go"] = gosource.RenamePackage(text, gosource.PackageName(code[lockFile]))
+	return code
+}
+
+func (m mistake) apply(t *testing.T, reference gosource.Files) gosource.Files {
+	code := maps.Clone(reference)
+	for _, edit := range m.edits {
+		decl, err := code.Find(edit.decl)
+		require.NoError(t, err, "update %q in mistakes_test.go", m.name)
+		require.Equal(t, 1, strings.Count(decl.String(), edit.old),
+			"update %q in mistakes_test.go: %s must contain %q once", m.name, edit.decl, edit.old)
+		code[decl.File] = decl.Replace(strings.Replace(decl.String(), edit.old, edit.new, 1))
+	}
+	for name, text := range code {
+		tidied, err := tidy(text)
+		require.NoError(t, err, m.name)
+		code[name] = tidied
+	}
+	return code
 }
 
 // buildCandidates links all candidates into one binary, since linking is the slow part. Its Test0
 // judges the first candidate, Test1 the second, and so on.
 func buildCandidates(t *testing.T, e *Exercise, all []candidate) string {
-	skeleton, err := e.skeleton()
-	require.NoError(t, err)
 	files := gosource.Files{}
 	var imports, tests strings.Builder
 	for i, c := range all {
 		pkg := fmt.Sprint("candidate", i)
-		files[pkg+"/lock.go"] = c.code
-		files[pkg+"/requirements.go"] = skeleton[testFile]
+		for name, text := range c.code {
+			files[pkg+"/"+name] = text
+		}
+		files[pkg+"/requirements.go"] = e.test()
 		fmt.Fprintf(&imports, "import %s %q\n", pkg, scratchModule+"/"+pkg)
 		fmt.Fprintf(&tests, "func Test%d(t *testing.T) { %s.TestRequirements(t) }\n", i, pkg)
 	}

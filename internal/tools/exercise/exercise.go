@@ -1,14 +1,14 @@
 // Package exercise implements make exercise, make try and make solution.
 //
-// An exercise is a single file with a few functions to write. It consists of:
+// An exercise is a chapter's lock.go with the chapter's idea left to write, and lock.go is its
+// reference solution. It is defined by:
 //
-//   - chapters/NN/lock.go, the reference solution. Its exported functions, without their bodies,
-//     are the reader's skeleton, so their comments must state every requirement.
+//   - chapters/NN/skeleton.txt, which names the declarations to blank. See outline for its format.
 //   - chapters/NN/exercise.txt, Markdown paragraphs: first the task, then the hints.
-//   - judge.ChapterNN, which has a field for each function and tests their behaviour.
+//   - judge.LockNN, which has a field for each function and tests their behaviour.
 //
-// "go run ./internal/gen exercises" tests the judges in turn. Each must accept
-// chapters/NN/testdata/alternative.go and reject the mistakes in mistakes_test.go.
+// "go run ./internal/gen exercises" tests the judges in turn. Each must accept the skeleton with
+// the functions of chapters/NN/testdata/alternative.go, and reject every entry of mistakes_test.go.
 package exercise
 
 import (
@@ -20,20 +20,21 @@ import (
 )
 
 const (
-	packageDir   = "internal/tools/exercise"
-	solutionFile = "lock.go"
-	testFile     = "requirements_test.go"
+	packageDir = "internal/tools/exercise"
+	lockFile   = "lock.go"
+	testFile   = "requirements_test.go"
 )
 
 // Exercise is the exercise of one chapter.
 type Exercise struct {
-	repo      *repo.Repo
-	number    string // "03"
-	page      string // the chapter's README
-	workDir   string // where the reader writes; git and "go test ./..." ignore it
-	reference string // source of the reference solution
-	task      string
-	hints     []string
+	repo       *repo.Repo
+	number     string         // "03"
+	chapterDir string         // "03-safe-release"
+	workDir    string         // where the reader writes; git and "go test ./..." ignore it
+	reference  gosource.Files // the chapter's files that have something left to write
+	outline    outline
+	task       string
+	hints      []string
 }
 
 // Load reads the exercise of the chapter with a number such as "03" or "3".
@@ -42,29 +43,57 @@ func Load(r *repo.Repo, number string) (*Exercise, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Exercise{
-		repo:    r,
-		number:  ch.Number,
-		page:    ch.Dir + "/README.md",
-		workDir: "_exercise/" + ch.Dir,
-	}
-	e.reference, err = gosource.ReadText(r.Path(e.dataFile(solutionFile)))
-	if err != nil {
-		return nil, fmt.Errorf("chapter %s has no exercise: %w", ch.Number, err)
-	}
-	textFile := e.dataFile("exercise.txt")
-	text, err := gosource.ReadText(r.Path(textFile))
-	if err != nil {
+	e := &Exercise{repo: r, number: ch.Number, chapterDir: ch.Dir, workDir: "_exercise/" + ch.Dir}
+	if err := e.loadText(); err != nil {
 		return nil, err
 	}
-	paragraphs := strings.Split(strings.TrimSpace(text), "\n\n")
-	if len(paragraphs) < 2 {
-		return nil, fmt.Errorf("%s needs a task and hints, separated by blank lines", textFile)
+	if err := e.loadCode(); err != nil {
+		return nil, fmt.Errorf("%s: %w", e.dataFile("skeleton.txt"), err)
 	}
-	e.task = paragraphs[0]
-	e.hints = paragraphs[1:]
 	return e, nil
 }
+
+func (e *Exercise) loadText() error {
+	name := e.dataFile("exercise.txt")
+	text, err := gosource.ReadText(e.repo.Path(name))
+	if err != nil {
+		return fmt.Errorf("chapter %s has no exercise: %w", e.number, err)
+	}
+	parts := paragraphs(text)
+	if len(parts) < 2 {
+		return fmt.Errorf("%s needs a task and hints, separated by blank lines", name)
+	}
+	e.task = parts[0]
+	e.hints = parts[1:]
+	return nil
+}
+
+// loadCode reads the outline, and the chapter's files that contain the declarations it names.
+func (e *Exercise) loadCode() error {
+	text, err := gosource.ReadText(e.repo.Path(e.dataFile("skeleton.txt")))
+	if err != nil {
+		return err
+	}
+	e.outline, err = parseOutline(text)
+	if err != nil {
+		return err
+	}
+	code, err := gosource.ReadPackage(e.repo.Path(e.chapterDir))
+	if err != nil {
+		return err
+	}
+	e.reference = gosource.Files{}
+	for _, name := range e.outline.names() {
+		decl, err := code.Find(name)
+		if err != nil {
+			return err
+		}
+		e.reference[decl.File] = decl.FileText
+	}
+	return nil
+}
+
+func paragraphs(text string) []string { return strings.Split(strings.TrimSpace(text), "\n\n") }
 
 func (e *Exercise) dataFile(name string) string {
 	return packageDir + "/chapters/" + e.number + "/" + name
@@ -74,7 +103,7 @@ func (e *Exercise) dataFile(name string) string {
 func (e *Exercise) Markdown() string {
 	var out strings.Builder
 	fmt.Fprintf(&out, "**Write it yourself.** %s\n\n```sh\n", e.task)
-	fmt.Fprintf(&out, "make exercise CH=%s  # create %s/%s\n", e.number, e.workDir, solutionFile)
+	fmt.Fprintf(&out, "make exercise CH=%s  # create %s\n", e.number, inDir(e.workDir, e.reference))
 	fmt.Fprintf(&out, "make try CH=%s       # test it against the requirements\n", e.number)
 	fmt.Fprintf(&out, "make solution CH=%s  # compare it with the reference solution\n", e.number)
 	fmt.Fprint(&out, "```\n")

@@ -23,17 +23,28 @@ const scratchModule = repo.ModulePath + "/scratch"
 // that tests never touch a reader's own solutions.
 func loadInScratchModule(t *testing.T, number string) *Exercise {
 	t.Helper()
-	r := repotest.Real(t)
-	e, err := Load(r, number)
+	e := load(t, number)
+	e.repo = scratchRepo(t)
+	return e
+}
+
+func load(t *testing.T, number string) *Exercise {
+	t.Helper()
+	e, err := Load(repotest.Real(t), number)
 	require.NoError(t, err)
+	return e
+}
+
+func scratchRepo(t *testing.T) *repo.Repo {
+	t.Helper()
+	r := repotest.Real(t)
 	goMod := repotest.ReadFile(t, r.Path("go.mod"))
 	goMod = strings.Replace(goMod, repo.ModulePath, scratchModule, 1)
 	goMod += fmt.Sprintf("require %s v0.0.0\nreplace %[1]s => %q\n", repo.ModulePath, r.Root)
-	e.repo = &repo.Repo{Root: repotest.Dir(t, gosource.Files{
+	return &repo.Repo{Root: repotest.Dir(t, gosource.Files{
 		"go.mod": goMod,
 		"go.sum": repotest.ReadFile(t, r.Path("go.sum")),
 	})}
-	return e
 }
 
 func write(t *testing.T, e *Exercise, name, text string) {
@@ -50,14 +61,14 @@ func TestFromSkeletonToSolution(t *testing.T) {
 	require.ErrorContains(t, e.Try(&out, term.NoColour), "Not solved yet")
 	assert.Regexp(t, `not implemented\s+at _exercise/03-safe-release/lock.go:\d+\s+$`, out.String())
 
-	write(t, e, solutionFile, e.reference+"var _ = typo\n")
+	write(t, e, lockFile, e.reference[lockFile]+"var _ = typo\n")
 	err := e.Try(io.Discard, term.NoColour)
 	require.ErrorContains(t, err, "does not compile")
 	assert.Regexp(t, `03-safe-release.lock.go:\d+:\d+: undefined: typo`, err.Error())
 
 	// A solution may have any file name, and a deleted test is restored.
 	require.NoError(t, os.RemoveAll(e.repo.Path(e.workDir)))
-	write(t, e, "mine.go", e.reference)
+	write(t, e, "mine.go", e.reference[lockFile])
 	out.Reset()
 	require.NoError(t, e.Try(&out, term.NoColour))
 	assert.Contains(t, out.String(), "Release is atomic ... ok")
@@ -67,7 +78,7 @@ func TestFromSkeletonToSolution(t *testing.T) {
 
 func TestTryFailsIfTheJudgeDidNotRun(t *testing.T) {
 	e := loadInScratchModule(t, "01")
-	write(t, e, solutionFile, "package exercise\n")
+	write(t, e, lockFile, "package exercise\n")
 	write(t, e, testFile, "package exercise\n")
 	require.ErrorContains(t, e.Try(io.Discard, term.NoColour), "Not solved yet")
 }
@@ -75,13 +86,13 @@ func TestTryFailsIfTheJudgeDidNotRun(t *testing.T) {
 func TestStartNeverLosesWork(t *testing.T) {
 	e := loadInScratchModule(t, "01")
 	read := func(suffix string) string { return repotest.ReadFile(t, e.repo.Path(e.workDir+suffix)) }
-	write(t, e, solutionFile, "first attempt")
+	write(t, e, lockFile, "first attempt")
 	write(t, e, "notes.txt", "notes")
 	require.ErrorContains(t, e.Start(io.Discard, false), "FORCE=1")
 	require.Equal(t, "first attempt", read("/lock.go"))
 
 	require.NoError(t, e.Start(io.Discard, true))
-	write(t, e, solutionFile, "second attempt")
+	write(t, e, lockFile, "second attempt")
 	require.NoError(t, e.Start(io.Discard, true))
 	assert.Equal(t, "first attempt", read(".backup-1/lock.go"))
 	assert.Equal(t, "notes", read(".backup-1/notes.txt"))
@@ -91,60 +102,145 @@ func TestStartNeverLosesWork(t *testing.T) {
 
 func TestExerciseFromAnEarlierReleaseIsLeftUnchanged(t *testing.T) {
 	e := loadInScratchModule(t, "04")
-	write(t, e, solutionFile, "// An exercise, part 1 of 2: ...\n\npackage watchdog\n")
+	write(t, e, lockFile, "// An exercise, part 1 of 2: ...\n\npackage watchdog\n")
 	assert.ErrorContains(t, e.Try(io.Discard, term.NoColour), "earlier version")
 	assert.ErrorContains(t, e.Compare(io.Discard, term.NoColour), "earlier version")
 	assert.NoFileExists(t, e.repo.Path(e.workDir+"/"+testFile))
 }
 
+func TestStandaloneExerciseIsStillJudged(t *testing.T) {
+	e := loadInScratchModule(t, "02")
+	write(t, e, lockFile, repotest.ReadFile(t, "testdata/standalone02.go"))
+	require.ErrorContains(t, e.Start(io.Discard, false), "FORCE=1")
+
+	// The test is missing, so Try restores the one that fits the reader's signatures.
+	require.NoError(t, e.Try(io.Discard, term.NoColour))
+	assert.Contains(t, repotest.ReadFile(t, e.repo.Path(e.workDir+"/"+testFile)),
+		"judge.Chapter02{Acquire: Acquire, Release: Release}")
+
+	var out strings.Builder
+	require.NoError(t, e.Compare(&out, term.NoColour))
+	assert.Contains(t, out.String(), "02-set-nx-px/lock.go")
+	assert.Contains(t, out.String(), "func Release(")
+	assert.NotContains(t, out.String(), "func retry(")
+}
+
 func TestExerciseFollowsTheMovedJudge(t *testing.T) {
 	e := loadInScratchModule(t, "01")
 	write(t, e, testFile, `import "example.com/redislock/internal/gen/exercise/judge" // edited`)
-	require.NoError(t, e.repairTest())
+	require.NoError(t, e.repairTest(e.reference))
 	assert.Equal(t, `import "example.com/redislock/internal/tools/exercise/judge" // edited`,
 		repotest.ReadFile(t, e.repo.Path(e.workDir+"/"+testFile)))
 }
 
 func TestSkeletonHasRequirementsButNoSolution(t *testing.T) {
-	files, err := loadInScratchModule(t, "06").skeleton()
+	r := miniature(t, "judge Lock01{}\n\nomit secret\n\n// Count is odd.\nfunc Count")
+	e, err := Load(r, "01")
 	require.NoError(t, err)
-	assert.Contains(t, files[solutionFile], "majority of all nodes")
-	assert.NotContains(t, files[solutionFile], "broadcast")
-	assert.Contains(t, files[testFile], "judge.Chapter06{Acquire: Acquire, Release: Release}")
+	files, err := e.skeleton()
+	require.NoError(t, err)
+	assert.Equal(t, gosource.Files{lockFile: fmt.Sprintf(skeletonHeader, "01", "one") + `
+import (
+	"time"
+)
+
+// Count is odd.
+func Count(ttl time.Duration) (int, error) {
+	if err := checkTTL(ttl); err != nil {
+		return 0, err
+	}
+	panic("not implemented")
 }
 
-func TestOutputFitsATerminal(t *testing.T) {
+// checkTTL is given.
+func checkTTL(time.Duration) error { return nil }
+`}, files)
+}
+
+func TestSkeletonsCompile(t *testing.T) {
+	scratch := scratchRepo(t)
+	for _, ch := range repotest.Real(t).Chapters {
+		e := load(t, ch.Number)
+		files, err := e.skeleton()
+		require.NoError(t, err)
+		files["requirements.go"] = e.test()
+		require.NoError(t, files.Write(scratch.Path(ch.Dir)))
+	}
+	output, status, err := scratch.Exec(repo.CleanEnv(), "go", "build", "./...")
+	require.NoError(t, err)
+	assert.Zero(t, status, output)
+}
+
+func TestEveryChapterStartsAndCompares(t *testing.T) {
 	for _, ch := range repotest.Real(t).Chapters {
 		e := loadInScratchModule(t, ch.Number)
 		var out strings.Builder
 		require.NoError(t, e.Start(&out, false))
-		require.NoError(t, e.Compare(&out, term.NoColour))
-		assert.Contains(t, out.String(), `-    panic("not implemented")`)
 		assert.Empty(t, term.TooWide(out.String()), ch.Dir)
+		require.NoError(t, e.Compare(&out, term.NoColour))
+		assert.Regexp(t, `(?m)^-\s+panic\("not implemented"\)`, out.String())
 	}
 }
 
-func TestMarkdownHasTaskCommandsAndFoldedHints(t *testing.T) {
-	e, err := Load(repotest.New(t, gosource.Files{
-		packageDir + "/chapters/01/lock.go":      "package exercise\n",
+// miniature returns a repository whose chapter 01 has an exercise with the given skeleton.txt.
+func miniature(t *testing.T, outline string) *repo.Repo {
+	return repotest.New(t, gosource.Files{
+		packageDir + "/chapters/01/skeleton.txt": outline,
 		packageDir + "/chapters/01/exercise.txt": "Count.\n\nIt is odd.\n\nIt is 1.\n",
-	}), "01")
+		"01-one/lock.go": `// Package one counts to 1.
+package one
+
+import (
+	"strconv"
+	"time"
+)
+
+// The count is 1.
+
+// secret is 1.
+const secret = "1"
+
+// Count returns 1.
+func Count(ttl time.Duration) (int, error) {
+	if err := checkTTL(ttl); err != nil {
+		return 0, err
+	}
+	return strconv.Atoi(secret) // 1
+}
+
+// checkTTL is given.
+func checkTTL(time.Duration) error { return nil }
+`,
+	})
+}
+
+func TestMarkdownHasTaskCommandsAndFoldedHints(t *testing.T) {
+	e, err := Load(miniature(t, "judge Lock01{}\n\nomit secret"), "01")
 	require.NoError(t, err)
 	assert.Contains(t, e.Markdown(), "**Write it yourself.** Count.\n\n```sh\nmake exercise CH=01")
 	assert.Contains(t, e.Markdown(), "<summary>Hint 2</summary>\n\nIt is 1.\n\n</details>\n")
 }
 
 func TestLoadRejectsIncompleteExercises(t *testing.T) {
-	r := repotest.New(t, gosource.Files{
-		packageDir + "/chapters/01/lock.go":      "package exercise\n",
-		packageDir + "/chapters/01/exercise.txt": "Count.\n",
-	})
+	r := repotest.New(t, gosource.Files{packageDir + "/chapters/01/exercise.txt": "Count.\n"})
 	for number, want := range map[string]string{
 		"01": "needs a task and hints",
 		"02": "has no exercise",
 		"09": "choose from 01, 02",
 	} {
 		_, err := Load(r, number)
+		assert.ErrorContains(t, err, want)
+	}
+}
+
+func TestLoadRejectsBadOutlines(t *testing.T) {
+	for outline, want := range map[string]string{
+		"omit secret":                    "no judge",
+		"judge Lock01{}\n\nfunc Count":   "a comment and func",
+		"judge Lock01{}\n\nomit renamed": "renamed",
+	} {
+		_, err := Load(miniature(t, outline), "01")
+		assert.ErrorContains(t, err, "chapters/01/skeleton.txt")
 		assert.ErrorContains(t, err, want)
 	}
 }

@@ -1,16 +1,16 @@
 package exercise
 
-// mistake is a plausible wrong solution, written as edits to the reference solution.
+// mistake is a plausible wrong solution, written as edits to the chapter's lock.
 type mistake struct {
 	name     string
 	violates string // the requirement that the judge must name
 	edits    []edit
 }
 
-// edit replaces text that occurs exactly once.
-type edit struct{ old, new string }
+// edit replaces text that occurs exactly once in a declaration. It quotes code, not comments.
+type edit struct{ decl, old, new string }
 
-const tokenCheck = "if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end"
+const tokenCheck = "if redis.call('GET', key) ~= token then return 0 end"
 
 const tokenCheckInGo = `
 	holder, err := rdb.Get(ctx, key).Result()
@@ -18,260 +18,311 @@ const tokenCheckInGo = `
 	if holder != token { return false, nil }
 `
 
+// onOneNode precedes chapter 07's Acquire with one that does not check the deadline, and in which
+// finish computes the fencing token after SET has succeeded.
+func onOneNode(finish string) []edit {
+	return []edit{{"Acquire", "votes, err := broadcast", `
+		acquired, err = nodes[0].SetNX(ctx, key, token, ttl).Result()
+		if acquired { ` + finish + ` }
+		return grant, acquired, err
+		votes, err := broadcast`}}
+}
+
+var processCounter = edit{"Acquire", "func Acquire", "var last int64; func Acquire"}
+
 var mistakes = map[string][]mistake{
 	"01": {
 		{"EXISTS then SET", "Only one of two concurrent clients acquires the lock", []edit{
 			{
+				"Acquire",
 				`acquired, err = rdb.Do(ctx, "SETNX", key, "locked").Bool()`,
 				"acquired = rdb.Exists(ctx, key).Val() == 0",
 			},
-			{"rdb.PExpire(ctx, key, ttl)", "rdb.Set(ctx, key, 1, ttl)"},
+			{"Acquire", "rdb.PExpire(ctx, key, ttl)", "rdb.Set(ctx, key, 1, ttl)"},
 		}},
 		{"TTL in whole seconds", "Acquire creates a key that expires after ttl", []edit{
-			{"PExpire", "Expire"},
+			{"Acquire", "rdb.PExpire", "rdb.Expire"},
 		}},
 		{"failed attempt sets the TTL", "Acquire leaves a busy lock unchanged", []edit{
-			{"return false, err", "rdb.PExpire(ctx, key, ttl); return false, err"},
+			{"Acquire", "!acquired {", "!acquired { rdb.PExpire(ctx, key, ttl)"},
 		}},
 		{"PEXPIRE error ignored", "Acquire returns Redis errors", []edit{
-			{"return err == nil, err", "return true, nil"},
+			{"Acquire", "return err == nil, err", "return true, nil"},
 		}},
 		{"wrong key deleted", "Release frees the lock", []edit{
-			{"Del(ctx, key)", `Del(ctx, "lock:"+key)`},
+			{"Release", "Del(ctx, key)", `Del(ctx, "lock:"+key)`},
 		}},
 	},
 	"02": {
 		{"SET then PEXPIRE", "A crash never leaves a key without a TTL", []edit{
 			{
+				"Acquire",
 				`, "PX", ttl.Milliseconds()).Err()`,
 				").Err(); if err == nil { err = rdb.PExpire(ctx, key, ttl).Err() }",
 			},
 		}},
 		{"no NX", "Acquire leaves a busy lock unchanged", []edit{
-			{`"NX", `, ""},
-		}},
-		{"timestamp as token", "An old token cannot release a newer lock", []edit{
-			{"token = rand.Text()", "_ = rand.Text; token = time.Now().String()"},
+			{"Acquire", `"NX", `, ""},
 		}},
 		{"token not compared", "An old token cannot release a newer lock", []edit{
-			{"holder != token", `holder == ""`},
+			{"Release", "holder != token", `holder == ""`},
 		}},
 		{"missing key is an error", "Release returns false after the key has expired", []edit{
-			{" && !errors.Is(err, redis.Nil)", ""},
+			{"Release", " && !errors.Is(err, redis.Nil)", ""},
 		}},
 		{"GET error ignored", "Release returns Redis errors", []edit{
-			{"return false, err", "return false, nil"},
+			{"Release", "return false, err", "return false, nil"},
+		}},
+		{"timestamp as token", "Every acquisition has its own token", []edit{
+			{"Do", "rand.Text()", "time.Now().String()"},
+		}},
+		{"one token per process", "Every acquisition has its own token", []edit{
+			{"Do", "rand.Text()", "processToken"},
+			{"Do", "func Do", "var processToken = rand.Text(); func Do"},
+		}},
+		{"released with a cancelled ctx", "Do releases the lock even if ctx is cancelled", []edit{
+			{"Do", "context.WithoutCancel(ctx)", "ctx"},
+		}},
+		{"loss not reported", "Do returns ErrLost if the work outlived the TTL", []edit{
+			{"Do", "ErrLost, releaseErr", "releaseErr"},
 		}},
 	},
 	"03": {
 		{"GET then DEL", "Release is atomic", []edit{
-			{tokenCheck, ""},
-			{"return rdb.Eval", tokenCheckInGo + "return rdb.Eval"},
+			{"releaseScript", tokenCheck, ""},
+			{"Release", "return rdb.Eval", tokenCheckInGo + "return rdb.Eval"},
 		}},
 		{"bare DEL", "An old token cannot release a newer lock", []edit{
-			{tokenCheck, ""},
+			{"releaseScript", tokenCheck, ""},
 		}},
 		{"script does not delete", "Release frees the lock", []edit{
-			{"redis.call('DEL', KEYS[1])", "1"},
+			{"releaseScript", "redis.call('DEL', key)", "1"},
 		}},
 		{"own key reported as busy", "Acquire succeeds when a lost reply causes a retry", []edit{
-			{"== token then return 1", "== token then return 0"},
+			{"acquireScript", "== token then return 1", "== token then return 0"},
 		}},
 	},
 	"04": {
+		{"no drift margin", "The deadline allows for elapsed time and clock drift", []edit{
+			{"validUntil", " - ttl/100", ""},
+		}},
+		{"acquire counted from the reply", "The deadline allows for elapsed time and clock drift",
+			[]edit{{"Acquire", "return deadline,", "return validUntil(time.Now(), ttl),"}}},
+		{"late reply reported as busy", "A reply that comes after the deadline is an error", []edit{
+			{"Acquire", "false, errLateReply", "false, nil"},
+		}},
 		{"banana", "Renew resets the holder's TTL", []edit{
-			{tokenCheck, ""},
-			{"return redis.call('PEXPIRE', KEYS[1], ARGV[2])", "banana"},
+			{"renewScript", tokenCheck, ""},
+			{"renewScript", "return redis.call('PEXPIRE', key, ttl)", "banana"},
 		}},
 		{"Lua syntax error", "Renew resets the holder's TTL", []edit{
-			{"return 0 end", "return 0"},
+			{"renewScript", "return 0 end", "return 0"},
 		}},
 		{"bare PEXPIRE", "Renew leaves another client's lock unchanged", []edit{
-			{tokenCheck, ""},
+			{"renewScript", tokenCheck, ""},
 		}},
 		{"EXPIRE with milliseconds", "Renew resets the holder's TTL", []edit{
-			{"PEXPIRE", "EXPIRE"},
+			{"renewScript", "'PEXPIRE'", "'EXPIRE'"},
 		}},
 		{"SET instead of PEXPIRE", "Renew does not recreate an expired key", []edit{
-			{tokenCheck, "redis.call('SET', KEYS[1], ARGV[1])"},
+			{"renewScript", tokenCheck, "redis.call('SET', key, token)"},
 		}},
 		{"GET then PEXPIRE", "Renew is atomic", []edit{
-			{tokenCheck, ""},
-			{"return rdb.Eval", tokenCheckInGo + "return rdb.Eval"},
+			{"renewScript", tokenCheck, ""},
+			{"Renew", "return rdb.Eval", tokenCheckInGo + "return rdb.Eval"},
 		}},
 		{"fixed interval", "Watch keeps the lock for longer than its TTL", []edit{
-			{"ttl / 3", "10 * time.Second"},
+			{"Watch", "ttl / 3", "10 * time.Second"},
 		}},
 		{"no interval", "Watch keeps the lock for longer than its TTL", []edit{
-			{"case <-time.After(ttl / 3):", "default:"},
+			{"Watch", "case <-time.After(ttl / 3):", "default:"},
 		}},
 		{"loop in the foreground", "Watch keeps the lock for longer than its TTL", []edit{
-			{"go func()", "func()"},
+			{"Watch", "go func()", "func()"},
 		}},
 		{"ctx ignored", "Watch stops renewing when ctx is cancelled", []edit{
-			{"WithCancel(ctx)", "WithCancel(context.Background())"},
+			{"Watch", "WithCancelCause(ctx)", "WithCancelCause(context.Background())"},
 		}},
 		{"first error is fatal", "Watch survives a short outage", []edit{
-			{"continue", "return"},
+			{"Watch", "case err != nil:", "case err != nil: cancel(ErrLost)"},
 		}},
 		{"loss ignored", "Watch cancels the context when the lock is lost", []edit{
-			{"if !renewed {", "if !renewed { continue"},
+			{"Watch", "default:", "case !renewed:\ndefault:"},
 		}},
 		{"error counts as success", "Watch cancels in time when renewals fail", []edit{
-			{"continue", "renewed = true"},
+			{"Watch", "case err != nil:", "case err != nil: fallthrough"},
 		}},
 		{"deadline checked by the loop", "Watch cancels in time when Redis hangs", []edit{
 			{
-				"time.AfterFunc(validity-time.Since(start), cancel)",
-				"time.NewTimer(validity-time.Since(start))",
+				"Watch",
+				"time.AfterFunc(time.Until(deadline), func() { cancel(ErrLost) })",
+				"time.NewTimer(time.Until(deadline))",
 			},
-			{"select {", "select { case <-deadline.C: return"},
+			{"Watch", "select {", "select { case <-expiry.C: cancel(ErrLost); return"},
 		}},
-		{"start ignored", "The first deadline counts from when the acquire was sent", []edit{
-			{"-time.Since(start)", ""},
+		{"deadline ignored", "The first deadline counts from when the acquire was sent", []edit{
+			{"Watch", "time.Until(deadline)", "ttl - ttl/100"},
 		}},
 		{"counted from the reply", "Later deadlines count from when the renewal was sent", []edit{
-			{"deadline.Reset", "sent = time.Now(); deadline.Reset"},
+			{"Watch", "expiry.Reset", "sent = time.Now(); expiry.Reset"},
+		}},
+		{"timer gives no cause", "Watch gives ErrLost as the cause of a loss", []edit{
+			{"Watch", "func() { cancel(ErrLost) }", "func() { cancel(nil) }"},
 		}},
 	},
 	"05": {
 		{"not reentrant", "The owner can acquire the lock again", []edit{
-			{" and holder ~= owner", ""},
+			{"acquireScript", " and current ~= owner", ""},
 		}},
 		{"owner not compared", "Acquire leaves a busy lock unchanged", []edit{
-			{"holder ~= owner", "false"},
+			{"acquireScript", "current ~= owner", "false"},
 		}},
 		{"first release deletes the key", "Only the last Release frees the lock", []edit{
 			{
-				"return removed",
-				"if removed == 1 { err = rdb.Del(ctx, key).Err() }; return removed",
+				"Release",
+				"return rdb.Do",
+				"defer func() { if released { err = rdb.Del(ctx, key).Err() } }(); return rdb.Do",
 			},
 		}},
 		{"TTL always reset", "A nested Acquire extends the TTL but never shortens it", []edit{
-			{"redis.call('PTTL', key) < tonumber(ttl)", "true"},
+			{"acquireScript", "redis.call('PTTL', key) < ttl", "true"},
 		}},
 		{"TTL never extended", "A nested Acquire extends the TTL but never shortens it", []edit{
-			{"< tonumber(ttl)", "< 0"},
+			{"acquireScript", "< ttl", "< 0"},
 		}},
 		{"retry reported as busy", "A retried Acquire adds no hold", []edit{
 			{
+				"acquireScript",
 				"redis.call('HSET', key, token, owner)",
 				"if redis.call('HSET', key, token, owner) == 0 then return 0 end",
 			},
 		}},
 		{"holds counted per owner", "An old token cannot release a newer lock", []edit{
-			{"'HVALS'", "'HKEYS'"},
-			{"'HSET', key, token, owner", "'HINCRBY', key, owner, 1"},
+			{"acquireScript", "'HVALS'", "'HKEYS'"},
+			{"acquireScript", "'HSET', key, token, owner", "'HINCRBY', key, owner, 1"},
 			{
-				"rdb.HDel(ctx, key, token).Result()",
-				`rdb.Eval(ctx, "local key, owner = KEYS[1], ARGV[1] "+
-				"if redis.call('HEXISTS', key, owner) == 0 then return 0 end "+
-				"if redis.call('HINCRBY', key, owner, -1) == 0 then "+
-				"redis.call('DEL', key) end return 1", []string{key}, owner).Int()`,
+				"Release",
+				`rdb.Do(ctx, "HDEL", key, token)`,
+				`rdb.Eval(ctx, "local owner = redis.call('HKEYS', KEYS[1])[1] "+
+				"if not owner then return 0 end "+
+				"if redis.call('HINCRBY', KEYS[1], owner, -1) == 0 then "+
+				"redis.call('DEL', KEYS[1]) end return 1", []string{key})`,
 			},
+		}},
+		{"renewal resets the TTL", "Renew never shortens the TTL", []edit{
+			{"renewScript", "redis.call('PTTL', key) < ttl", "true"},
 		}},
 	},
 	"06": {
 		{"all nodes required", "Acquire succeeds on a majority of the nodes", []edit{
-			{"> len(nodes)/2", "== len(nodes)"},
+			{"quorum", "len(nodes)/2 + 1", "len(nodes)"},
 		}},
 		{"half is enough", "Half of the nodes are not a majority", []edit{
-			{"votes >", "votes >="},
+			{"quorum", "len(nodes)/2 + 1", "(len(nodes) + 1) / 2"},
 		}},
 		{"errors count as votes", "Nodes that are down count against the quorum", []edit{
-			{"err == nil", "err != redis.Nil"},
+			{"broadcast", "errs = append(errs, err)", "votes = append(votes, 1)"},
+			{"broadcast", "errs = append(errs, ctx.Err())", "votes = append(votes, 1)"},
 		}},
 		{"bare DEL", "Release deletes the holder's keys and no others", []edit{
-			{tokenCheck, ""},
+			{"releaseScript", tokenCheck, ""},
 		}},
 		{"GET then DEL", "Release is atomic", []edit{
-			{
-				`broadcast(ctx, nodes, "EVAL", script, 1, key, token)`,
-				`for _, node := range nodes {
+			{"Release", "votes, err := broadcast", `
+				for _, node := range nodes {
 					if node.Get(ctx, key).Val() == token { node.Del(ctx, key) }
-				}`,
-			},
+				}
+				votes, err := broadcast`},
 		}},
 		{"no timeout", "Hung nodes block neither Acquire nor Release", []edit{
-			{"WithTimeout(ctx, 50*time.Millisecond)", "WithCancel(ctx)"},
+			{"broadcast", "context.WithTimeout(", "context.WithCancel("},
+			{"broadcast", ", nodeTimeout)", ")"},
+		}},
+		{"timeout left to go-redis", "Hung nodes do not block a client that ignores ctx", []edit{
+			{"broadcast", "case <-ctx.Done():", "case <-make(chan int):"},
 		}},
 		{"no rollback", "A failed Acquire removes its keys", []edit{
-			{"Release(context.WithoutCancel(ctx), nodes, key, token)", ""},
+			{"Acquire", "_, _ = Release(context.WithoutCancel(ctx), nodes, key, token)", ""},
 		}},
 		{"rollback only where granted", "A failed Acquire removes its keys", []edit{
 			{
-				"votes := broadcast(ctx, nodes, set...)",
-				`var granted []*redis.Client
-				for i, node := range nodes {
-					if broadcast(ctx, nodes[i:i+1], set...) == 1 {
-						granted = append(granted, node)
-					}
-				}
-				votes := len(granted)`,
+				"Acquire",
+				"votes, err := broadcast(ctx, nodes, acquireScript, []string{key}, token, " +
+					"ttl.Milliseconds())",
+				`var votes []redis.UniversalClient
+				for _, node := range nodes {
+					ctx, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
+					if node.SetNX(ctx, key, token, ttl).Val() { votes = append(votes, node) }
+					cancel()
+				}`,
 			},
-			{"(ctx), nodes,", "(ctx), granted,"},
+			{"Acquire", "(ctx), nodes,", "(ctx), votes,"},
 		}},
 		{"no drift margin", "The deadline allows for elapsed time and clock drift", []edit{
-			{" - ttl/100", ""},
+			{"Acquire", "validUntil(time.Now(), ttl)", "time.Now().Add(ttl)"},
 		}},
 		{"counted from the reply", "The deadline allows for elapsed time and clock drift", []edit{
-			{"return deadline,", "return time.Now().Add(ttl - ttl/100),"},
+			{"Acquire", "return deadline,", "return validUntil(time.Now(), ttl),"},
 		}},
 		{"deadline not checked", "Acquire fails if its deadline has already passed", []edit{
-			{" && time.Now().Before(deadline)", ""},
+			{"Acquire", "!time.Now().Before(deadline)", "false"},
+		}},
+		{"outage reported as busy", "An outage is an error, and a busy lock is not", []edit{
+			{"broadcast", "len(nodes)-len(errs) < quorum(nodes)", "false"},
+		}},
+		{"one key counts as released", "Renew and Release need a majority", []edit{
+			{"Release", ">= quorum(nodes)", "> 0"},
 		}},
 		{"leaked goroutine", "Acquire succeeds on a majority of the nodes", []edit{
-			{"return succeeded", "go func() { results <- nil }(); return succeeded"},
+			{"broadcast", "return votes, nil", "go func() { <-replies }(); return votes, nil"},
 		}},
 	},
 	"07": {
 		{"timestamp as token", "Every holder gets a higher fencing token", []edit{
-			{"return fence,", "return time.Now().UnixNano(),"},
+			{"Acquire", "return grant,", "grant.Fence = time.Now().UnixNano(); return grant,"},
 		}},
 		{"counter expires", "Every holder gets a higher fencing token", []edit{
-			{
-				"return redis.call('INCR'",
-				"redis.call('PEXPIRE', counter, ttl) return redis.call('INCR'",
-			},
+			{"settleScript", "counter, fence)", "counter, fence, 'PX', 60000)"},
 		}},
-		{"SET then INCR", "A pause before a command cannot reorder the tokens", []edit{
-			{
-				"return fence,",
-				`if fence > 0 { fence, err = rdb.Incr(ctx, keys[1]).Result() }
-				return fence,`,
-			},
-		}},
-		{"counter in the process", "A pause before a reply cannot reorder the tokens", []edit{
-			{"func Acquire", "var last int64; func Acquire"},
-			{"return fence,", "last++; return last,"},
-		}},
+		{"SET then INCR", "A pause before a command cannot reorder the tokens",
+			onOneNode(`grant.Fence, err = nodes[0].Incr(ctx, "fence").Result()`)},
+		{"counter in the process", "A pause before a reply cannot reorder the tokens",
+			append(onOneNode("last++; grant.Fence = last"), processCounter)},
+		{"SET then INCR within the deadline",
+			"An eviction before a command cannot reorder the tokens", []edit{
+				{"Acquire", "if err == nil &&", `
+					if len(votes) > 0 { grant.Fence, err = nodes[0].Incr(ctx, "fence").Result() }
+					if err == nil &&`},
+			}},
+		{"counter in the process within the deadline",
+			"An eviction before a reply cannot reorder the tokens", []edit{
+				{"Acquire", "return grant,", "last++; grant.Fence = last; return grant,"},
+				processCounter,
+			}},
 		{"equal token rejected", "The current holder can read and write repeatedly", []edit{
-			{"fence < highest", "fence <= highest"},
+			{"writeScript", ") < tonumber(", ") <= tonumber("},
 		}},
 		{"tokens compared as strings", "Write rejects a token lower than an earlier Write's", []edit{
-			{"fence < highest", "tostring(fence) < tostring(highest)"},
+			{"writeScript", "tonumber(fence) < tonumber(highest)", "fence < tostring(highest)"},
 		}},
 		{"only writes are fenced", "Write rejects a token lower than an earlier Read's", []edit{
-			{"fence > highest", "false"},
+			{"readScript", "tonumber(fence) > tonumber(highest)", "false"},
 		}},
 		{"every read stores its token", "A stale Read never lowers the highest token", []edit{
-			{"fence > highest", "true"},
+			{"readScript", "tonumber(fence) > tonumber(highest)", "true"},
 		}},
 		{"token checked by the client", "Write is atomic", []edit{
-			{"fence < highest", "false"},
-			{
-				"return storage.Eval(ctx, script, []string{key}, fence, value)",
-				`highest, _ := storage.HGet(ctx, key, "fence").Int64()
+			{"writeScript", "tonumber(fence) < tonumber(highest)", "false"},
+			{"Write", "return storage.Eval", `
+				highest, _ := storage.HGet(ctx, "guard:"+name, "fence").Int64()
 				if fence < highest { return false, nil }
-				return storage.Eval(ctx, script, []string{key}, fence, value)`,
-			},
+				return storage.Eval`},
 		}},
 		{"value read before the token is stored", "No stale write slips in during a Read", []edit{
-			{
-				"return storage.Eval(ctx, script, []string{key}, fence).Text()",
-				`value = storage.HGet(ctx, key, "value").Val()
-				return value, storage.Eval(ctx, script, []string{key}, fence).Err()`,
-			},
+			{"Read", "return storage.Eval", `
+				value = storage.HGet(ctx, "guard:"+name, "value").Val()
+				return value, storage.Eval`},
+			{"Read", ".Text()", ".Err()"},
 		}},
 	},
 }

@@ -1,32 +1,174 @@
 package exercise
 
 import (
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/format"
 	"go/parser"
 	"go/token"
+	"go/types"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
 	"strings"
 
 	"example.com/redislock/internal/tools/gosource"
 )
 
-const skeletonTemplate = `// Write the functions below, then run: make try CH=%s
+// outline is the content of a skeleton.txt. Each of its paragraphs has one of these forms:
+//
+//	judge Lock03{Acquire: Acquire, Release: Release}
+//
+//	omit acquireScript releaseScript
+//
+//	// Release releases the lock if ...
+//	func Release
+//
+// The first is the value that the reader's test passes to the judge. The second names declarations
+// that would give the answer away. The third names a function for the reader to write, and replaces
+// its comment with one that states every requirement.
+type outline struct {
+	judge     string
+	omitted   []string
+	contracts map[string]string // by function name
+}
+
+func parseOutline(text string) (outline, error) {
+	o := outline{contracts: map[string]string{}}
+	for _, paragraph := range paragraphs(text) {
+		lastLine := strings.LastIndex(paragraph, "\n") + 1
+		comment := paragraph[:lastLine]
+		keyword, args, _ := strings.Cut(paragraph[lastLine:], " ")
+		switch {
+		case keyword == "judge" && comment == "":
+			o.judge = args
+		case keyword == "omit" && comment == "":
+			o.omitted = append(o.omitted, strings.Fields(args)...)
+		case keyword == "func" && comment != "":
+			o.contracts[args] = comment
+		default:
+			return outline{}, fmt.Errorf("want judge, omit, or a comment and func; got %q", paragraph)
+		}
+	}
+	if o.judge == "" {
+		return outline{}, errors.New("no judge is named")
+	}
+	return o, nil
+}
+
+// names returns the declarations that the reader has to write or do without.
+func (o outline) names() []string {
+	return slices.Concat(o.omitted, slices.Sorted(maps.Keys(o.contracts)))
+}
+
+const skeletonHeader = `// Write the functions that are not implemented, then run: make try CH=%s
 //
 // Their comments state the requirements. You may add imports, helpers and files.
 
-package exercise
+package %s
+`
 
-import (
-	"context"
-	"time"
+// skeleton returns the code that the reader starts with.
+func (e *Exercise) skeleton() (gosource.Files, error) {
+	files := gosource.Files{}
+	for name, text := range e.reference {
+		code, err := e.blank(text)
+		if err != nil {
+			return nil, fmt.Errorf("%s/%s: %w", e.chapterDir, name, err)
+		}
+		files[name] = code
+	}
+	return files, nil
+}
 
-	"github.com/redis/go-redis/v9"
-)
+// blank applies the outline to one file. It also drops the comments that belong to no declaration,
+// such as the package comment, because they explain the solution.
+func (e *Exercise) blank(text string) (string, error) {
+	file, err := parser.ParseFile(token.NewFileSet(), "", text, parser.ParseComments)
+	if err != nil {
+		return "", err
+	}
+	source := func(from, to token.Pos) string { return text[from-file.FileStart : to-file.FileStart] }
 
-%s`
+	parts := []string{fmt.Sprintf(skeletonHeader, e.number, file.Name)}
+	for _, decl := range file.Decls {
+		name, start := nameAndStart(decl)
+		if slices.Contains(e.outline.omitted, name) {
+			continue
+		}
+		fn, isFunc := decl.(*ast.FuncDecl)
+		contract := e.outline.contracts[name]
+		if !isFunc || contract == "" {
+			parts = append(parts, source(start, decl.End()))
+			continue
+		}
+		end := fn.Body.Lbrace + 1
+		// Checking the arguments is no chapter's idea.
+		if first := fn.Body.List[0]; strings.Contains(source(end, first.End()), "checkTTL(") {
+			end = first.End()
+		}
+		parts = append(parts, contract+source(fn.Pos(), end)+"\npanic(\"not implemented\")\n}")
+	}
+	return tidy(strings.Join(parts, "\n\n"))
+}
 
-const testTemplate = `package exercise
+// nameAndStart returns a declaration's name, and where it starts with its comment. Imports and
+// groups have no name.
+func nameAndStart(decl ast.Decl) (name string, start token.Pos) {
+	var doc *ast.CommentGroup
+	switch decl := decl.(type) {
+	case *ast.FuncDecl:
+		name, doc = decl.Name.Name, decl.Doc
+	case *ast.GenDecl:
+		doc = decl.Doc
+		if decl.Lparen.IsValid() {
+			break
+		}
+		switch spec := decl.Specs[0].(type) {
+		case *ast.ValueSpec:
+			name = spec.Names[0].Name
+		case *ast.TypeSpec:
+			name = spec.Name.Name
+		}
+	}
+	if doc != nil {
+		return name, doc.Pos()
+	}
+	return name, decl.Pos()
+}
+
+var majorVersion = regexp.MustCompile(`/v\d+$`)
+
+// tidy removes unused imports from a file and formats it.
+func tidy(text string) (string, error) {
+	file, err := parser.ParseFile(token.NewFileSet(), "", text, 0)
+	if err != nil {
+		return "", err
+	}
+	used := map[string]bool{}
+	for node := range ast.Preorder(file) {
+		if selector, ok := node.(*ast.SelectorExpr); ok {
+			used[types.ExprString(selector.X)] = true
+		}
+	}
+	for _, spec := range slices.Backward(file.Imports) {
+		importPath := majorVersion.ReplaceAllString(strings.Trim(spec.Path.Value, `"`), "")
+		name := strings.TrimPrefix(path.Base(importPath), "go-")
+		if spec.Name != nil {
+			name = spec.Name.Name
+		}
+		if !used[name] {
+			before, after := text[:spec.Pos()-file.FileStart], text[spec.End()-file.FileStart:]
+			text = strings.TrimRight(before, "\t") + strings.TrimPrefix(after, "\n")
+		}
+	}
+	formatted, err := format.Source([]byte(text))
+	return string(formatted), err
+}
+
+const testTemplate = `package %s
 
 import (
 	"testing"
@@ -36,38 +178,11 @@ import (
 
 // make try runs this test. You can also run it in a debugger.
 func TestRequirements(t *testing.T) {
-	judge.Test(t, judge.Chapter%s{%s})
+	judge.Test(t, judge.%s)
 }
 `
 
-// skeleton returns the files that the reader starts with: the reference solution's exported
-// functions without their bodies, and a test that passes them to the judge.
-func (e *Exercise) skeleton() (gosource.Files, error) {
-	name := e.dataFile(solutionFile)
-	file, err := parser.ParseFile(token.NewFileSet(), name, e.reference, parser.ParseComments)
-	if err != nil {
-		return nil, err
-	}
-	var stubs strings.Builder
-	var fields []string
-	for _, decl := range file.Decls {
-		fn, ok := decl.(*ast.FuncDecl)
-		if !ok || !fn.Name.IsExported() {
-			continue
-		}
-		if fn.Doc == nil {
-			return nil, fmt.Errorf("%s: %s needs a comment with its requirements", name, fn.Name)
-		}
-		header := e.reference[fn.Doc.Pos()-file.FileStart : fn.Body.Pos()-file.FileStart]
-		fmt.Fprintf(&stubs, "%s{\npanic(\"not implemented\")\n}\n\n", header)
-		fields = append(fields, fn.Name.Name+": "+fn.Name.Name)
-	}
-	code, err := format.Source(fmt.Appendf(nil, skeletonTemplate, e.number, stubs.String()))
-	if err != nil {
-		return nil, err
-	}
-	return gosource.Files{
-		solutionFile: string(code),
-		testFile:     fmt.Sprintf(testTemplate, e.number, strings.Join(fields, ", ")),
-	}, nil
+// test returns the file that passes the reader's functions to the judge.
+func (e *Exercise) test() string {
+	return fmt.Sprintf(testTemplate, gosource.PackageName(e.reference[lockFile]), e.outline.judge)
 }

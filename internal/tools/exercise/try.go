@@ -12,16 +12,18 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 )
 
 // Try tests the reader's solution and prints the judge's report. It returns an error unless the
 // solution meets every requirement.
 func (e *Exercise) Try(out io.Writer, pen term.Pen) error {
-	if _, err := e.readSolution(); err != nil {
+	code, err := e.readSolution()
+	if err != nil {
 		return err
 	}
-	if err := e.repairTest(); err != nil {
+	if err := e.repairTest(code); err != nil {
 		return err
 	}
 	tmp, err := os.MkdirTemp("", "redislock-exercise-")
@@ -55,15 +57,15 @@ const formerPackageDir = "internal/gen/exercise"
 
 // repairTest recreates the test file if the reader has deleted it, and otherwise corrects only an
 // outdated import of the judge.
-func (e *Exercise) repairTest() error {
+func (e *Exercise) repairTest(code gosource.Files) error {
 	name := e.repo.Path(e.workDir + "/" + testFile)
 	text, err := os.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		skeleton, err := e.skeleton()
-		if err != nil {
-			return err
+		test := e.test()
+		if isStandalone(code) {
+			test = e.standaloneTest()
 		}
-		return os.WriteFile(name, []byte(skeleton[testFile]), 0o644)
+		return os.WriteFile(name, []byte(test), 0o644)
 	}
 	if err != nil {
 		return err

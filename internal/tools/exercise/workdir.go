@@ -34,13 +34,14 @@ func (e *Exercise) Start(out io.Writer, force bool) error {
 		}
 		fmt.Fprintf(out, "Moved your previous work to %s.\n", backup)
 	}
+	skeleton[testFile] = e.test()
 	if err := skeleton.Write(e.repo.Path(e.workDir)); err != nil {
 		return err
 	}
 
-	fmt.Fprintf(out, "Created %s/%s.\n\n", e.workDir, solutionFile)
+	fmt.Fprintf(out, "Created %s.\n\n", inDir(e.workDir, e.reference))
 	fmt.Fprintln(out, term.Wrap(strings.ReplaceAll(e.task, "`", ""), ""))
-	fmt.Fprintf(out, "The requirements are in the file's comments.\n%s\n\n", e.hintAdvice())
+	fmt.Fprintf(out, "The requirements are in the functions' comments.\n%s\n\n", e.hintAdvice())
 	fmt.Fprintf(out, "  make try CH=%s       test your solution\n", e.number)
 	fmt.Fprintf(out, "  make solution CH=%s  compare it with the reference solution\n", e.number)
 	return nil
@@ -88,5 +89,5 @@ func (e *Exercise) restartAdvice() string {
 }
 
 func (e *Exercise) hintAdvice() string {
-	return `Hints are under "Write it yourself" in ` + e.page + "."
+	return `Hints are under "Write it yourself" in ` + e.chapterDir + "/README.md."
 }

@@ -1,6 +1,6 @@
-// A correct solution with one select loop and a goroutine for each renewal.
+// A correct solution with a wider margin, one select loop and a goroutine for each renewal.
 
-package exercise
+package alternative
 
 import (
 	"context"
@@ -10,12 +10,22 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
+func Acquire(ctx context.Context, rdb redis.UniversalClient, key, token string,
+	ttl time.Duration) (time.Time, bool, error) {
+	deadline := time.Now().Add(ttl * 9 / 10)
+	acquired, err := rdb.SetNX(ctx, key, token, ttl).Result()
+	if time.Now().After(deadline) {
+		return deadline, false, errors.New("too late")
+	}
+	return deadline, acquired, err
+}
+
 var renew = redis.NewScript(`
 	if redis.call('get', KEYS[1]) == ARGV[1] then
 		return redis.call('set', KEYS[1], ARGV[1], 'px', ARGV[2])
 	end`)
 
-func Renew(ctx context.Context, rdb *redis.Client, key, token string,
+func Renew(ctx context.Context, rdb redis.UniversalClient, key, token string,
 	ttl time.Duration) (bool, error) {
 	err := renew.Run(ctx, rdb, []string{key}, token, ttl.Milliseconds()).Err()
 	if errors.Is(err, redis.Nil) {
@@ -24,9 +34,9 @@ func Renew(ctx context.Context, rdb *redis.Client, key, token string,
 	return err == nil, err
 }
 
-func Watch(ctx context.Context, rdb *redis.Client, key, token string,
-	start time.Time, ttl time.Duration) context.Context {
-	ctx, cancel := context.WithCancel(ctx)
+func Watch(ctx context.Context, rdb redis.UniversalClient, key, token string,
+	deadline time.Time, ttl time.Duration) context.Context {
+	ctx, cancel := context.WithCancelCause(ctx)
 	confirmed := make(chan time.Time)
 	attempt := func(sent time.Time) {
 		renewed, err := Renew(ctx, rdb, key, token, ttl)
@@ -34,23 +44,23 @@ func Watch(ctx context.Context, rdb *redis.Client, key, token string,
 			return
 		}
 		if !renewed {
-			cancel()
+			cancel(ErrLost)
 			return
 		}
 		select {
-		case confirmed <- sent:
+		case confirmed <- sent.Add(ttl * 9 / 10):
 		case <-ctx.Done():
 		}
 	}
 	go func() {
-		defer cancel()
+		defer cancel(ErrLost)
 		ticks := time.Tick(ttl / 5)
 		for {
 			select {
 			case now := <-ticks:
 				go attempt(now)
-			case start = <-confirmed:
-			case <-time.After(ttl*9/10 - time.Since(start)):
+			case deadline = <-confirmed:
+			case <-time.After(time.Until(deadline)):
 				return
 			case <-ctx.Done():
 				return

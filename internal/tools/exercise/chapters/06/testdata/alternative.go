@@ -1,41 +1,54 @@
-// A correct solution that contacts the nodes one by one and stops at a quorum.
+// A correct solution that contacts the nodes one by one, with a shorter timeout and a wider margin.
 
-package exercise
+package alternative
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 )
 
-const timeout = 100 * time.Millisecond
-
-func Acquire(ctx context.Context, nodes []*redis.Client, key, token string,
-	ttl time.Duration) (time.Time, bool) {
-	deadline := time.Now().Add(ttl * 95 / 100)
-	missing := len(nodes)/2 + 1
+func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string,
+	keys []string, args ...any) (votes []int64, err error) {
+	replies := 0
 	for _, node := range nodes {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		if node.SetNX(ctx, key, token, ttl).Val() {
-			missing--
-		}
-		cancel()
-		if missing == 0 && time.Until(deadline) > 0 {
-			return deadline, true
+		done := make(chan *redis.Cmd, 1)
+		go func() { done <- redis.NewScript(script).Run(ctx, node, keys, args...) }()
+		select {
+		case <-time.After(100 * time.Millisecond):
+		case reply := <-done:
+			if reply.Err() == nil {
+				replies++
+			}
+			if vote, _ := reply.Int64(); vote > 0 {
+				votes = append(votes, vote)
+			}
 		}
 	}
-	Release(ctx, nodes, key, token)
-	return deadline, false
+	if replies < quorum(nodes) {
+		return votes, errors.New("outage")
+	}
+	return votes, nil
 }
 
-var release = redis.NewScript(`
-	if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end`)
+func quorum(nodes []redis.UniversalClient) int { return (len(nodes) + 2) / 2 }
 
-func Release(ctx context.Context, nodes []*redis.Client, key, token string) {
-	for _, node := range nodes {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		release.Run(ctx, node, []string{key}, token)
-		cancel()
+func Acquire(ctx context.Context, nodes []redis.UniversalClient, key, token string,
+	ttl time.Duration) (time.Time, bool, error) {
+	deadline := time.Now().Add(ttl * 95 / 100)
+	votes, err := broadcast(ctx, nodes, acquireScript, []string{key}, token, ttl.Milliseconds())
+	if time.Now().After(deadline) {
+		err = errLateReply
+	} else if len(votes) >= quorum(nodes) {
+		return deadline, true, nil
 	}
+	Release(ctx, nodes, key, token)
+	return deadline, false, err
+}
+
+func Release(ctx context.Context, nodes []redis.UniversalClient, key, token string) (bool, error) {
+	votes, err := broadcast(ctx, nodes, releaseScript, []string{key}, token)
+	return len(votes) >= quorum(nodes), err
 }

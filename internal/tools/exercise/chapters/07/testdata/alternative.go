@@ -1,6 +1,6 @@
 // A correct solution with one counter for all locks, and a Read that takes two commands.
 
-package exercise
+package alternative
 
 import (
 	"context"
@@ -10,18 +10,23 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-func Acquire(ctx context.Context, rdb *redis.Client, key, token string,
-	ttl time.Duration) (int64, bool, error) {
-	tx := rdb.TxPipeline()
+func Acquire(ctx context.Context, nodes []redis.UniversalClient, key, token string,
+	ttl time.Duration) (Grant, bool, error) {
+	deadline := validUntil(time.Now(), ttl)
+	tx := nodes[0].TxPipeline()
 	fence := tx.Incr(ctx, "fences")
 	acquired := tx.SetNX(ctx, key, token, ttl)
 	if _, err := tx.Exec(ctx); err != nil && !errors.Is(err, redis.Nil) {
-		return 0, false, err
+		return Grant{}, false, err
 	}
-	return fence.Val(), acquired.Val(), nil
+	if time.Now().After(deadline) {
+		return Grant{}, false, errLateReply
+	}
+	return Grant{Fence: fence.Val(), Deadline: deadline}, acquired.Val(), nil
 }
 
-func Read(ctx context.Context, storage *redis.Client, key string, fence int64) (string, error) {
+func Read(ctx context.Context, storage redis.UniversalClient, key string,
+	fence int64) (string, error) {
 	if err := storage.Do(ctx, "zadd", "highest", "gt", fence, key).Err(); err != nil {
 		return "", err
 	}
@@ -32,7 +37,7 @@ func Read(ctx context.Context, storage *redis.Client, key string, fence int64) (
 	return value, err
 }
 
-func Write(ctx context.Context, storage *redis.Client, key, value string,
+func Write(ctx context.Context, storage redis.UniversalClient, key, value string,
 	fence int64) (bool, error) {
 	return storage.Eval(ctx, `
 		redis.call('zadd', KEYS[2], 'gt', ARGV[1], KEYS[1])
