@@ -80,8 +80,9 @@ func (e *Exercise) repairTest(code gosource.Files) error {
 // buildTest compiles the tests of the package in dir into outDir and returns the binary's path.
 func buildTest(r *repo.Repo, dir, outDir string) (string, error) {
 	binary := filepath.Join(outDir, "test.exe") // Windows needs the extension.
+	// Linking is much faster without debug information, which stack traces do not need.
 	output, status, err := r.Exec(repo.CleanEnv(),
-		"go", "test", "-c", "-vet=off", "-o", binary, "./"+dir)
+		"go", "test", "-c", "-vet=off", "-ldflags=-w", "-o", binary, "./"+dir)
 	if err != nil {
 		return "", err
 	}
