@@ -218,6 +218,8 @@ func (l lock) reportsOutage(tr *trial) {
 	other := tr.occupy(2)
 	nodes[2].FailCommands(outageReply)
 	l.acquire(tr, tr.a.newHold()).expect(false, "B has two of the three nodes")
+
+	tr.sleep(time.Second) // A timeline merges equal commands of the same instant.
 	nodes[1].FailCommands(outageReply)
 	const reason = "two of the three nodes failed"
 	l.acquire(tr, tr.a.newHold()).expectError(reason)
@@ -231,6 +233,7 @@ func (l lock) needsMajority(tr *trial) {
 	l.renew(tr, h).expect(true, "B has two of the three nodes")
 	l.release(tr, h).expect(true, "B had two of the three nodes")
 
+	tr.sleep(time.Second) // A timeline merges equal commands of the same instant.
 	h = tr.occupy(2)
 	nodes[0].Delete(key)
 	l.renew(tr, h).expect(false, "B has only one of the three nodes")
