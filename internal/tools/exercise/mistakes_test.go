@@ -80,6 +80,10 @@ var mistakes = map[string][]mistake{
 			{"Do", "rand.Text()", "processToken"},
 			{"Do", "func Do", "var processToken = rand.Text(); func Do"},
 		}},
+		{"counter as token", "Another process cannot choose the same token", []edit{
+			{"Do", "token = rand.Text()", "last++; token = fmt.Sprint(last)"},
+			{"Do", "func Do", "var last int; func Do"},
+		}},
 		{"released with a cancelled ctx", "Do releases the lock even if ctx is cancelled", []edit{
 			{"Do", "context.WithoutCancel(ctx)", "ctx"},
 		}},

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"example.com/redislock/internal/sim"
 )
 
 // Lock02 is a lock that identifies its holder by a token, which Do chooses.
@@ -28,6 +30,7 @@ func (s Lock02) requirements() []requirement {
 		{"Do waits for a busy lock", s.waits},
 		{"Do skips the work if it cannot acquire the lock", s.skipsWork},
 		{"Every acquisition has its own token", s.choosesUniqueTokens},
+		{"Another process cannot choose the same token", s.choosesGlobalTokens},
 		{"Do returns ErrLost if the work outlived the TTL", s.reportsLoss},
 	})
 }
@@ -139,6 +142,20 @@ func (s Lock02) choosesUniqueTokens(tr *trial) {
 		seen[token] = true
 		// Eviction takes no time, unlike expiry, so it also exposes timestamps used as tokens.
 		tr.node.Delete(key)
+	}
+}
+
+// choosesGlobalTokens catches a counter in the process. The clients share a process, so they never
+// get the same number from it; but a short token can only be unique if Redis has issued it.
+func (s Lock02) choosesGlobalTokens(tr *trial) {
+	const minLength = 12
+	s.do(tr, tr.a).expectStarted()
+	usedAnotherKey := slices.ContainsFunc(tr.world.History().Events, func(e sim.Event) bool {
+		return e.Kind == sim.Command && e.Key != key
+	})
+	if token := tr.node.Value(key); len(token) < minLength && !usedAnotherKey {
+		tr.fail("The token %q is too short to be unique. Another process, or this one after a "+
+			"restart, can choose it too.", token)
 	}
 }
 
