@@ -1,7 +1,12 @@
 package judge
 
 import (
+	"context"
+	"crypto/rand"
 	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	ch01 "example.com/redislock/01-naive-setnx"
 	ch02 "example.com/redislock/02-set-nx-px"
@@ -14,7 +19,7 @@ import (
 
 // Wrong and alternative solutions are tested by TestJudges in the parent package.
 func TestChaptersMeetEveryRequirement(t *testing.T) {
-	solutions := []Solution{
+	expectAccepted(t,
 		Lock01{ch01.Acquire, ch01.Release},
 		Lock02{ch02.Acquire, ch02.Release, ch02.Do, ch02.ErrLost},
 		Lock03{ch03.Acquire, ch03.Release},
@@ -22,7 +27,69 @@ func TestChaptersMeetEveryRequirement(t *testing.T) {
 		Lock05{ch05.Acquire, ch05.Release, ch05.Renew},
 		Lock06{ch06.Acquire, ch06.Release, ch06.Renew},
 		Lock07[ch07.Grant]{ch07.Acquire, ch07.Read, ch07.Write},
+	)
+}
+
+// This also pins the signatures that readers' work directories rely on.
+func TestStandaloneExercisesCanBeSolved(t *testing.T) {
+	type (
+		C = context.Context
+		R = *redis.Client
+		D = time.Duration
+	)
+	withToken := Chapter02{
+		Acquire: func(ctx C, rdb R, key string, ttl D) (string, bool, error) {
+			token := rand.Text()
+			acquired, err := ch03.Acquire(ctx, rdb, key, token, ttl)
+			return token, acquired, err
+		},
+		Release: func(ctx C, rdb R, key, token string) (bool, error) {
+			return ch03.Release(ctx, rdb, key, token)
+		},
 	}
+	expectAccepted(t, withToken, Chapter03(withToken), Chapter01{
+		Acquire: func(ctx C, rdb R, key string, ttl D) (bool, error) {
+			return ch01.Acquire(ctx, rdb, key, ttl)
+		},
+		Release: func(ctx C, rdb R, key string) error { return ch01.Release(ctx, rdb, key) },
+	}, Chapter04{
+		Renew: func(ctx C, rdb R, key, token string, ttl D) (bool, error) {
+			return ch04.Renew(ctx, rdb, key, token, ttl)
+		},
+		Watch: func(ctx C, rdb R, key, token string, start time.Time, ttl D) C {
+			return ch04.Watch(ctx, rdb, key, token, start.Add(ttl-ttl/100), ttl)
+		},
+	}, Chapter05{
+		Acquire: func(ctx C, rdb R, key, owner, token string, ttl D) (bool, error) {
+			_, acquired, err := ch05.Acquire(ctx, rdb, key, owner, token, ttl)
+			return acquired, err
+		},
+		Release: func(ctx C, rdb R, key, _, token string) (bool, error) {
+			return ch05.Release(ctx, rdb, key, token)
+		},
+	}, Chapter06{
+		Acquire: func(ctx C, nodes []R, key, token string, ttl D) (time.Time, bool) {
+			deadline, acquired, _ := ch06.Acquire(ctx, universal(nodes...), key, token, ttl)
+			return deadline, acquired
+		},
+		Release: func(ctx C, nodes []R, key, token string) {
+			_, _ = ch06.Release(ctx, universal(nodes...), key, token)
+		},
+	}, Chapter07{
+		Acquire: func(ctx C, rdb R, key, token string, ttl D) (int64, bool, error) {
+			g, acquired, err := ch07.Acquire(ctx, universal(rdb), key, token, ttl)
+			return g.Fence, acquired, err
+		},
+		Read: func(ctx C, rdb R, key string, fence int64) (string, error) {
+			return ch07.Read(ctx, rdb, key, fence)
+		},
+		Write: func(ctx C, rdb R, key, value string, fence int64) (bool, error) {
+			return ch07.Write(ctx, rdb, key, value, fence)
+		},
+	})
+}
+
+func expectAccepted(t *testing.T, solutions ...Solution) {
 	for _, solution := range solutions {
 		for _, r := range solution.requirements() {
 			if report := r.check(t); report != "" {
