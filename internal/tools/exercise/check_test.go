@@ -27,32 +27,49 @@ func TestJudges(t *testing.T) {
 	if os.Getenv("REDISLOCK_LONG") == "" {
 		t.Skip("slow; run it with: go run ./internal/gen exercises")
 	}
+	scratch := scratchRepo(t)
+	var packages []string
+	var binary string
 	for _, ch := range repotest.Real(t).Chapters {
 		t.Run(ch.Number, func(t *testing.T) {
 			require.NotEmpty(t, mistakes[ch.Number])
-			e := loadInScratchModule(t, ch.Number)
+			e := load(t, ch.Number)
 			all := candidates(t, e)
-			binary := buildCandidates(t, e, all)
+			pkg := func(i int) string { return fmt.Sprintf("Ch%s_%d", ch.Number, i) }
 			for i, c := range all {
-				t.Run(c.name, func(t *testing.T) {
-					output, status, err := e.repo.Exec(repo.CleanEnv(), binary,
-						"-test.timeout=2m", fmt.Sprintf("-test.run=^Test%d$", i))
-					require.NoError(t, err)
-					report := e.condense(output)
-					t.Log("\n" + report)
-					assert.Equal(t, c.failure == "", status == 0, "whether it is accepted")
-					assert.Contains(t, report, c.failure)
-					if strings.HasSuffix(c.failure, "FAILED") {
-						assert.NotContains(t, report, "panic")
-						assert.Empty(t, term.TooWide(report))
-					}
-				})
+				require.NoError(t, c.code.Write(scratch.Path(pkg(i))))
+				test := gosource.Files{"requirements.go": e.test()}
+				require.NoError(t, test.Write(scratch.Path(pkg(i))))
+				packages = append(packages, pkg(i))
+			}
+
+			t.Parallel() // Waits until the parent has built the binary.
+			require.NotEmpty(t, binary, "the candidates do not compile")
+			for i, c := range all {
+				t.Run(c.name, func(t *testing.T) { c.judge(t, e, binary, "Test"+pkg(i)) })
 			}
 			if !t.Failed() {
 				fmt.Printf("%s  accepts both solutions, rejects the skeleton and %d mistakes\n",
 					ch.Number, len(mistakes[ch.Number]))
 			}
 		})
+	}
+	binary = buildCandidates(t, scratch, packages)
+}
+
+// judge runs the candidate's test and checks the verdict.
+func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
+	output, status, err := e.repo.Exec(repo.CleanEnv(), binary,
+		"-test.timeout=2m", "-test.run=^"+test+"$")
+	require.NoError(t, err)
+	require.NotContains(t, output, "no tests to run")
+	report := e.condense(output)
+	t.Log("\n" + report)
+	assert.Equal(t, c.failure == "", status == 0, "whether it is accepted")
+	assert.Contains(t, report, c.failure)
+	if strings.HasSuffix(c.failure, "FAILED") {
+		assert.NotContains(t, report, "panic")
+		assert.Empty(t, term.TooWide(report))
 	}
 }
 
@@ -107,24 +124,17 @@ func (m mistake) apply(t *testing.T, reference gosource.Files) gosource.Files {
 	return code
 }
 
-// buildCandidates links all candidates into one binary, since linking is the slow part. Its Test0
-// judges the first candidate, Test1 the second, and so on.
-func buildCandidates(t *testing.T, e *Exercise, all []candidate) string {
-	files := gosource.Files{}
+// buildCandidates links all packages into one binary, since linking is the slow part. It has a test
+// for each, named after the package.
+func buildCandidates(t *testing.T, scratch *repo.Repo, packages []string) string {
 	var imports, tests strings.Builder
-	for i, c := range all {
-		pkg := fmt.Sprint("candidate", i)
-		for name, text := range c.code {
-			files[pkg+"/"+name] = text
-		}
-		files[pkg+"/requirements.go"] = e.test()
+	for _, pkg := range packages {
 		fmt.Fprintf(&imports, "import %s %q\n", pkg, scratchModule+"/"+pkg)
-		fmt.Fprintf(&tests, "func Test%d(t *testing.T) { %s.TestRequirements(t) }\n", i, pkg)
+		fmt.Fprintf(&tests, "func Test%s(t *testing.T) { %[1]s.TestRequirements(t) }\n", pkg)
 	}
-	header := "package all\nimport \"testing\"\n"
-	files["all/all_test.go"] = header + imports.String() + tests.String()
-	require.NoError(t, files.Write(e.repo.Root))
-	binary, err := buildTest(e.repo, "all", t.TempDir())
-	require.NoError(t, err)
+	source := "package all\nimport \"testing\"\n" + imports.String() + tests.String()
+	require.NoError(t, gosource.Files{"all/all_test.go": source}.Write(scratch.Root))
+	binary, err := buildTest(scratch, "all", t.TempDir())
+	assert.NoError(t, err)
 	return binary
 }
