@@ -55,8 +55,8 @@ type ownerKey struct{}
 // fenceKey is the context key of the fencing token that chapter 07's Do passes to the work.
 type fenceKey struct{}
 
-// Fence returns the fencing token of the small lock whose Do created ctx, or 0 if it has none.
-func Fence(ctx context.Context) int64 {
+// FenceFromContext returns the fencing token of the small lock whose Do created ctx, or 0.
+func FenceFromContext(ctx context.Context) int64 {
 	fence, _ := ctx.Value(fenceKey{}).(int64)
 	return fence
 }

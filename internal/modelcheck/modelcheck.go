@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -28,12 +29,26 @@ type Search struct {
 	Lock    locks.Chapter
 	Clients int // named A, B and so on
 	Budget  sim.Budget
+	Nested  bool // each client acquires the lock a second time while it holds it
+
+	// If set, these change the nodes before the clients start, and before client Z acquires the lock
+	// at the end of a schedule.
+	BeforeStart, BeforeFinal func(s *story.Stage)
 
 	// MaxSchedules stops the search after the shortest schedules. If it is zero, the search must
 	// be exhaustive.
 	MaxSchedules int
 
 	WantViolations []sim.Verdict // exactly these; none if the lock must be safe
+}
+
+// RunOnBoth runs a search on a chapter's lock.go and on its production lock, s.Lock.
+func RunOnBoth(t *testing.T, s Search) {
+	t.Helper()
+	small := s
+	small.Lock = s.Lock.Small()
+	t.Run("lock.go", func(t *testing.T) { Run(t, small) })
+	t.Run("production", func(t *testing.T) { Run(t, s) })
 }
 
 // Run explores every interleaving of the clients' commands, key expiries and the faults in the
@@ -55,7 +70,7 @@ func Run(t *testing.T, s Search) {
 	for _, c := range report.Shortest {
 		got = append(got, c.Finding.Verdict)
 	}
-	assert.ElementsMatch(t, s.WantViolations, got, "violations of %s", s.Lock.Dir)
+	assert.ElementsMatch(t, s.WantViolations, got, "violations of %s", s.Lock.Name())
 	if mustBeExhaustive {
 		assert.True(t, report.Exhaustive, "the search stopped after %d schedules", report.Schedules)
 	}
@@ -96,17 +111,28 @@ func (s Search) plan() sim.Plan {
 	}
 	plan.Setup = func(w *sim.World) []sim.Process {
 		stage := story.NewStage(w, s.Lock)
+		if s.BeforeStart != nil {
+			s.BeforeStart(stage)
+		}
 		var processes []sim.Process
 		for _, name := range s.clientNames() {
 			a := stage.Actor(name)
-			run := func() { acquireWorkRelease(w, a) }
+			run := func() { withLock(w, a, a.Work) }
+			if s.Nested {
+				run = func() { reenterAndWork(w, a) }
+			}
 			processes = append(processes, sim.Process{Client: a.Client, Run: run})
 		}
 		return processes
 	}
 	plan.Final = func(w *sim.World) {
-		z := story.NewStage(w, s.Lock).Actor("Z")
+		stage := story.NewStage(w, s.Lock)
+		if s.BeforeFinal != nil {
+			s.BeforeFinal(stage)
+		}
+		z := stage.Actor("Z")
 		z.Do(func() { checkAvailable(w, z) })
+		w.AdvanceTo(w.Now() + time.Second) // Z may have to wait for a node that is down.
 	}
 	return plan
 }

@@ -13,7 +13,7 @@ import (
 func (s Search) format(test string, r sim.Report) string {
 	var out strings.Builder
 	clients := strings.Join(s.clientNames(), ", ")
-	fmt.Fprintf(&out, "\n%s: clients %s; a key can expire at any step\n", s.Lock.Dir, clients)
+	fmt.Fprintf(&out, "\n%s: clients %s; a key can expire at any step\n", s.Lock.Name(), clients)
 	for _, bound := range []struct {
 		name  string
 		limit int
@@ -49,7 +49,7 @@ func (s Search) format(test string, r sim.Report) string {
 func (s Search) replayCommand(test, schedule string) string {
 	return strings.Join([]string{
 		"go test -v ./internal/integration/" + s.Lock.Dir,
-		"-run " + shellQuote(test+"$"),
+		"-run " + shellQuote(strings.ReplaceAll(test, "/", "$/")+"$"),
 		"-schedule=" + shellQuote(schedule),
 	}, " \\\n    ")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/story"
 )
@@ -13,9 +14,10 @@ const (
 	redisKey = "lock:" + lockName
 )
 
-// acquireWorkRelease is the program that every client of an exploration runs.
-func acquireWorkRelease(w *sim.World, a *story.Actor) {
-	ctx := context.Background()
+// withLock is the program that every client of an exploration runs: it makes one attempt to acquire
+// the lock, calls work and releases the lock.
+func withLock(w *sim.World, a *story.Actor, work func()) {
+	ctx := a.Context()
 	deadline := w.Now() + story.TTL
 	lock, err := a.Locker.TryLock(ctx, lockName, story.TTL)
 	a.Returned(redisKey, err)
@@ -24,23 +26,36 @@ func acquireWorkRelease(w *sim.World, a *story.Actor) {
 	}
 	w.AtEnd(func() { _ = lock.Unlock(ctx) }) // The schedule may end while the watchdog runs.
 
+	fence := locks.FenceOf(lock)
+	enter := sim.Event{Kind: sim.Enter, Key: redisKey, LeaseEnd: deadline, Fence: fence}
 	var once sync.Once
 	leave := func(reason string) {
 		once.Do(func() { a.Record(sim.Event{Kind: sim.Leave, Key: redisKey, Text: reason}) })
 	}
 	if lease, ok := lock.(interface{ Context() context.Context }); ok {
-		// Record Enter first, because the context may be cancelled already.
-		a.Record(sim.Event{Kind: sim.Enter, Key: redisKey, LeaseEnd: sim.Forever})
+		enter.LeaseEnd = sim.Forever
+		a.Record(enter) // first, because the context may be cancelled already
 		context.AfterFunc(lease.Context(), func() { leave(sim.Cancelled) })
 	} else {
-		a.Record(sim.Event{Kind: sim.Enter, Key: redisKey, LeaseEnd: deadline})
+		a.Record(enter)
 	}
-	a.Work()
+	work()
 	leave("")
 	a.Returned(redisKey, lock.Unlock(ctx))
 }
 
+// reenterAndWork acquires and releases the lock once more before it works.
+func reenterAndWork(w *sim.World, a *story.Actor) {
+	withLock(w, a, func() {
+		// Without a Call, the checker would take the second acquire for a renewal of a lost key.
+		a.Record(sim.Event{Kind: sim.Call, Key: redisKey, Text: "TryLock " + story.TTL.String()})
+		withLock(w, a, func() {})
+		a.Work()
+	})
+}
+
 // checkAvailable is the liveness check: after every TTL has expired, a new client must succeed.
+// Its fencing token, if it has one, must be the highest so far.
 func checkAvailable(w *sim.World, a *story.Actor) {
 	ctx := context.Background()
 	lock, err := a.Locker.TryLock(ctx, lockName, story.TTL)
@@ -49,4 +64,7 @@ func checkAvailable(w *sim.World, a *story.Actor) {
 		return
 	}
 	w.AtEnd(func() { _ = lock.Unlock(ctx) })
+	if fence := locks.FenceOf(lock); fence != 0 {
+		a.Record(sim.Event{Kind: sim.Enter, Key: redisKey, Fence: fence})
+	}
 }

@@ -36,6 +36,7 @@ type checker struct {
 	acquired map[string]bool // clients that have entered and not called the lock since
 	blocked  bool            // the last attempt found the lock busy, with no running holder
 
+	lastFence int64                // the latest holder's fencing token
 	lastEnter map[string]int       // by client
 	lastRead  map[clientKey]int    // by client and resource
 	lastWrite map[string]writeInfo // by resource
@@ -192,6 +193,11 @@ func (c *checker) onEnter(e Event) *Finding {
 			return f
 		}
 	}
+	if e.Fence != 0 && e.Fence <= c.lastFence {
+		return c.violation(FenceOutOfOrder, "%s enters at %v with fencing token %d, after token %d.",
+			e.Client, e.RoundedAt(), e.Fence, c.lastFence)
+	}
+	c.lastFence = e.Fence
 	id := clientKey{e.Client, e.Key}
 	c.sections[id] = section{depth: c.sections[id].depth + 1, leaseEnd: e.LeaseEnd}
 	c.lastEnter[e.Client] = c.seq

@@ -406,6 +406,17 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+func TestFencingTokensMustIncrease(t *testing.T) {
+	for second, want := range map[int64]Verdict{1: FenceOutOfOrder, 2: FenceOutOfOrder, 3: Safe} {
+		h := &History{Events: []Event{
+			{Kind: Enter, Client: "A", Fence: 2},
+			leave("A"),
+			{Kind: Enter, Client: "B", Fence: second},
+		}}
+		require.Equal(t, want, CheckLeases(h).Verdict, "token 2, then %d", second)
+	}
+}
+
 // With several nodes, an acquire can arrive after the client has entered or given up. That is a
 // violation only if its key still blocks the lock at the end.
 func TestLateVotes(t *testing.T) {

@@ -25,6 +25,9 @@ type Event struct {
 	// LeaseEnd is the holder's deadline in an Enter event, or 0 if unknown. Forever means that the
 	// lock cancels a context instead, so the lease counts as valid until the holder leaves.
 	LeaseEnd time.Duration `json:"leaseEnd,omitempty"`
+
+	// Fence is the holder's fencing token in an Enter event of an exploration, or 0 if it has none.
+	Fence int64 `json:"fence,omitempty"`
 }
 
 // Forever is the TTL of a key that never expires.

@@ -23,7 +23,8 @@ func (s *scheduler) state() string {
 	for _, numbers := range numberings(s.world.nodes) {
 		descriptions = append(descriptions, s.describe(checker, numbers))
 	}
-	return fmt.Sprintf("%v %v\n%s", s.world.Now(), s.budget, slices.Min(descriptions))
+	return fmt.Sprintf("%v %v %d\n%s",
+		s.world.Now(), s.budget, checker.lastFence, slices.Min(descriptions))
 }
 
 // numbering maps each node's name to a number, starting at 1.

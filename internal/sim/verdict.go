@@ -33,6 +33,8 @@ const (
 	OutlivesKey Verdict = "lease outlives key"
 	// RenewsLate means that a client sent a renewal after leaving the critical section.
 	RenewsLate Verdict = "renewal after Unlock"
+	// FenceOutOfOrder means that a holder's fencing token did not exceed the previous holder's.
+	FenceOutOfOrder Verdict = "fencing token out of order"
 )
 
 // Finding is a verdict and the event that decided it.

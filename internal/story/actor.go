@@ -27,6 +27,9 @@ type Actor struct {
 	lastRead int
 }
 
+// Context returns the context of the actor's calls. With a reentrant lock, it carries the owner.
+func (a *Actor) Context() context.Context { return a.ctx }
+
 // At advances the clock to the given second of the scenario, and returns a for chaining.
 func (a *Actor) At(second float64) *Actor {
 	a.stage.T().Helper()
@@ -121,10 +124,7 @@ func (a *Actor) holding() bool {
 
 // fencingToken returns the token of the innermost lock, or 0 if the chapter has no fencing.
 func (a *Actor) fencingToken() int64 {
-	if lock, ok := a.held[len(a.held)-1].(interface{ Fence() int64 }); ok {
-		return lock.Fence()
-	}
-	return 0
+	return locks.FenceOf(a.held[len(a.held)-1])
 }
 
 // Partition separates the actor from Redis until Heal. It also records the first failed renewal,

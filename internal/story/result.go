@@ -28,7 +28,7 @@ func simulate(t *testing.T, lock locks.Chapter, steps func(s *Stage)) *sim.Histo
 	first := timeline.Run(t, scenario)
 	for range *runsFlag - 1 {
 		if !assert.ObjectsAreEqual(first, timeline.Run(t, scenario)) {
-			t.Errorf("%s: two runs of the scenario have different histories", lock.Dir)
+			t.Errorf("%s: two runs of the scenario have different histories", lock.Name())
 			break
 		}
 	}
@@ -79,7 +79,7 @@ func (r result) verify(t *testing.T, summary string) {
 		return
 	}
 	fmt.Printf("\n%s\n%s", term.Wrap(summary, ""), text) // t.Log would indent it past 80 columns.
-	t.Errorf("%s: %s", r.lock.Dir, r.failure)
+	t.Errorf("%s: %s", r.lock.Name(), r.failure)
 }
 
 // save writes the result to the directory $REDISLOCK_RECORD, if that is set. The page generator

@@ -11,7 +11,7 @@ import (
 // Explores every interleaving of three clients, with an expiry and one crash at any step.
 func TestExplore(t *testing.T) {
 	modelcheck.Run(t, modelcheck.Search{
-		Lock:           locks.NaiveSetNX,
+		Lock:           locks.NaiveSetNX.Small(),
 		Clients:        3,
 		Budget:         sim.Budget{Crashes: 1},
 		WantViolations: []sim.Verdict{sim.LeftNoTTL, sim.DeletedOthers},

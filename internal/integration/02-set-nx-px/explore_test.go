@@ -12,7 +12,7 @@ import (
 // The search must find exactly one kind of violation: a client deletes another client's key.
 func TestExplore(t *testing.T) {
 	modelcheck.Run(t, modelcheck.Search{
-		Lock:           locks.SetNXPX,
+		Lock:           locks.SetNXPX.Small(),
 		Clients:        3,
 		Budget:         sim.Budget{Crashes: 1},
 		WantViolations: []sim.Verdict{sim.DeletedOthers},
@@ -23,7 +23,7 @@ func TestExplore(t *testing.T) {
 // is blocked by its own key.
 func TestExploreLostReply(t *testing.T) {
 	modelcheck.Run(t, modelcheck.Search{
-		Lock:           locks.SetNXPX,
+		Lock:           locks.SetNXPX.Small(),
 		Clients:        2,
 		Budget:         sim.Budget{LostReplies: 1},
 		MaxSchedules:   200,

@@ -11,7 +11,7 @@ import (
 // Explores every interleaving of two clients and their renewals, with an expiry and one crash at
 // any step.
 func TestExplore(t *testing.T) {
-	modelcheck.Run(t, modelcheck.Search{
+	modelcheck.RunOnBoth(t, modelcheck.Search{
 		Lock:    locks.Watchdog,
 		Clients: 2,
 		Budget:  sim.Budget{Crashes: 1, Renewals: 1},
@@ -21,7 +21,7 @@ func TestExplore(t *testing.T) {
 // A hung renewal is retried, and the first copy arrives before the retry, after it, or never. In
 // every case the holder stops before the key expires.
 func TestExploreOverlappingRenewals(t *testing.T) {
-	modelcheck.Run(t, modelcheck.Search{
+	modelcheck.RunOnBoth(t, modelcheck.Search{
 		Lock:    locks.Watchdog,
 		Clients: 1,
 		Budget:  sim.Budget{Renewals: 3},

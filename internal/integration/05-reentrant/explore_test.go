@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/modelcheck"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/story"
 	"example.com/redislock/internal/term"
 )
 
@@ -22,7 +22,7 @@ const allSchedules = 100_000
 type counterexamples map[sim.Verdict]string
 
 // Two owners each acquire twice and release twice, and the key can expire at any step. The
-// chapter's scripts are safe in every interleaving, and each naive protocol has a counterexample.
+// production scripts are safe in every interleaving, and each naive protocol has a counterexample.
 // Covers N2 in docs/faults.md.
 func TestInterleavingsOfReentrantProtocols(t *testing.T) {
 	if sim.RaceDetector {
@@ -117,27 +117,28 @@ func TestInterleavingsOfReentrantProtocols(t *testing.T) {
 	}
 }
 
-// The same search with the complete lock, including its watchdog and its deadline.
+// The same search with the complete locks, including their watchdogs and deadlines.
 // Covers N2 in docs/faults.md.
-func TestInterleavingsOfTheCompleteLock(t *testing.T) {
-	plan := workload{protocol: tokenList(captureScripts(t))}.plan(allSchedules)
-	plan.Setup = func(w *sim.World) []sim.Process {
-		var processes []sim.Process
-		for _, actor := range story.NewStage(w, locks.Reentrant).Actors("A", "B") {
-			run := func() { runNestedLock(w, actor) }
-			processes = append(processes, sim.Process{Client: actor.Client, Run: run})
-		}
-		return processes
-	}
-	t.Run("no renewal arrives", func(t *testing.T) {
-		plan.Budget.Renewals = 0
-		requireFinds(t, plan, nil)
+func TestExplore(t *testing.T) {
+	modelcheck.RunOnBoth(t, modelcheck.Search{Lock: locks.Reentrant, Clients: 2, Nested: true})
+}
+
+func TestExploreLostReply(t *testing.T) {
+	modelcheck.Run(t, modelcheck.Search{
+		Lock:    locks.Reentrant.Small(),
+		Clients: 2,
+		Nested:  true,
+		Budget:  sim.Budget{LostReplies: 1},
 	})
-	t.Run("a renewal and a crash", func(t *testing.T) {
-		skipUnlessLong(t)
-		plan.Budget.Renewals = 1
-		plan.Budget.Crashes = 1
-		requireFinds(t, plan, nil)
+}
+
+func TestExploreRenewalAndCrash(t *testing.T) {
+	skipUnlessLong(t)
+	modelcheck.RunOnBoth(t, modelcheck.Search{
+		Lock:    locks.Reentrant,
+		Clients: 2,
+		Nested:  true,
+		Budget:  sim.Budget{Renewals: 1, Crashes: 1},
 	})
 }
 

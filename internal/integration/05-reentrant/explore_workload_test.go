@@ -1,13 +1,6 @@
 package reentrant_test
 
-import (
-	"context"
-	"sync"
-
-	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/story"
-)
+import "example.com/redislock/internal/sim"
 
 // workload is the program that two competing owners run while sim.Explore tries every order of
 // their commands. Each owner records when it believes that it holds the lock, and sim.CheckLeases
@@ -121,32 +114,4 @@ func (o *owner) record(e sim.Event) {
 	e.Client = o.Name()
 	e.Key = redisKey
 	o.world.Record(e)
-}
-
-// runNestedLock is workload.run for the real reentrant.Locker instead of a bare protocol. Its
-// watchdog renews the lease, so there is no fixed deadline: the actor stays in the critical section
-// until it finishes or its lock's context is cancelled.
-func runNestedLock(w *sim.World, actor *story.Actor) {
-	locker := reentrant.New(actor.Redis())
-	ownerCtx := reentrant.WithOwner(ctx)
-	withLock := func(work func()) {
-		actor.Record(sim.Event{Kind: sim.Call, Key: redisKey, Text: "TryLock " + ttl.String()})
-		lock, err := locker.TryLock(ownerCtx, "order:1", ttl)
-		actor.Returned(redisKey, err)
-		if err != nil {
-			return
-		}
-		actor.Record(sim.Event{Kind: sim.Enter, Key: redisKey, LeaseEnd: sim.Forever})
-		leave := sync.OnceFunc(func() { actor.Record(sim.Event{Kind: sim.Leave, Key: redisKey}) })
-		context.AfterFunc(lock.Context(), leave)
-		w.AtEnd(func() { _ = lock.Unlock(ctx) }) // the schedule may stop before the release
-
-		work()
-		leave()
-		_ = lock.Unlock(ctx)
-	}
-	withLock(func() {
-		withLock(func() {})
-		actor.Work()
-	})
 }

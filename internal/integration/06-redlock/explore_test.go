@@ -10,28 +10,29 @@ import (
 
 // Two clients and three nodes have too many interleavings for an exhaustive search, so this runs
 // the shortest ones. Package sim searches a simplified quorum lock exhaustively.
-func TestExplore(t *testing.T) {
+func TestExploreNodeCrash(t *testing.T) {
 	skipIfShort(t)
-	limit := max(500, sim.LongRunSize(20_000))
-	t.Run("a node crashes", func(t *testing.T) {
-		modelcheck.Run(t, modelcheck.Search{
-			Lock:         locks.Redlock,
-			Clients:      2,
-			Budget:       sim.Budget{Outages: 1},
-			MaxSchedules: limit,
-		})
-	})
-	t.Run("a client crashes, a reply is lost", func(t *testing.T) {
-		modelcheck.Run(t, modelcheck.Search{
-			Lock:         locks.Redlock,
-			Clients:      2,
-			Budget:       sim.Budget{Crashes: 1, LostReplies: 1},
-			MaxSchedules: limit,
-		})
+	modelcheck.RunOnBoth(t, modelcheck.Search{
+		Lock:         locks.Redlock,
+		Clients:      2,
+		Budget:       sim.Budget{Outages: 1},
+		MaxSchedules: max(500, sim.LongRunSize(20_000)),
 	})
 }
 
-// A node that restarts empty, or whose clock jumps, gives two clients valid leases.
+func TestExploreClientCrashAndLostReply(t *testing.T) {
+	skipIfShort(t)
+	modelcheck.RunOnBoth(t, modelcheck.Search{
+		Lock:         locks.Redlock,
+		Clients:      2,
+		Budget:       sim.Budget{Crashes: 1, LostReplies: 1},
+		MaxSchedules: max(500, sim.LongRunSize(20_000)),
+	})
+}
+
+// A node that restarts empty, or whose clock jumps, gives two clients valid leases. Only the
+// production lock shows that in a short search, because it does not wait for the third node. The
+// chapter's scenarios show both failures with lock.go.
 // Covers Q6 in docs/faults.md.
 func TestExploreFindsTwoHolders(t *testing.T) {
 	skipIfShort(t)

@@ -44,15 +44,21 @@ func newFixture(w *sim.World) *fixture {
 	return f
 }
 
-// newClient connects a client to every node and replaces f.links with its connections.
-func (f *fixture) newClient(name string, opts ...failover.Option) (*sim.Client, *failover.Locker) {
+// connect connects a client to every node and replaces f.links with its connections.
+func (f *fixture) connect(name string) *sim.Client {
 	client := f.AddClient(name, f.nodes[0])
 	all := []redis.UniversalClient{client.Redis()}
 	for _, n := range f.nodes[1:] {
 		all = append(all, client.Connect(n))
 	}
 	f.links = all
-	locker, err := failover.New(all, opts...)
+	return client
+}
+
+// newClient is like connect, and also returns the client's production Locker.
+func (f *fixture) newClient(name string, opts ...failover.Option) (*sim.Client, *failover.Locker) {
+	client := f.connect(name)
+	locker, err := failover.New(f.links, opts...)
 	require.NoError(f, err)
 	return client, locker
 }

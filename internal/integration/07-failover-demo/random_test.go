@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	failover "example.com/redislock/07-failover-demo/production"
+	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
@@ -18,6 +18,11 @@ import (
 // Three clients face lost messages, pauses, clock jumps and restarts of a minority with its data.
 // Tokens must be unique, and increase between acquisitions that do not overlap.
 func TestRandomFaultsKeepTokensOrdered(t *testing.T) {
+	t.Run("lock.go", func(t *testing.T) { testRandomFaults(t, locks.Fenced.Small()) })
+	t.Run("production", func(t *testing.T) { testRandomFaults(t, locks.Fenced) })
+}
+
+func testRandomFaults(t *testing.T, ch locks.Chapter) {
 	seeds := 20
 	if testing.Short() {
 		seeds = 10
@@ -29,7 +34,7 @@ func TestRandomFaultsKeepTokensOrdered(t *testing.T) {
 	type tally struct{ acquired, failed int }
 	total := sim.Once(t, func() (total tally) {
 		for seed := range seeds {
-			acquired, failed := runRandomSchedule(t, uint64(seed))
+			acquired, failed := runRandomSchedule(t, ch, uint64(seed))
 			total.acquired += acquired
 			total.failed += failed
 		}
@@ -46,7 +51,7 @@ type acquisition struct {
 	fence         int64
 }
 
-func runRandomSchedule(t *testing.T, seed uint64) (acquired, failed int) {
+func runRandomSchedule(t *testing.T, ch locks.Chapter, seed uint64) (acquired, failed int) {
 	random := rand.New(rand.NewPCG(seed, 7))
 	var mu sync.Mutex // guards acquisitions and failed
 	var acquisitions []acquisition
@@ -54,12 +59,12 @@ func runRandomSchedule(t *testing.T, seed uint64) (acquired, failed int) {
 		f := newFixture(w)
 		type actor struct {
 			client *sim.Client
-			locker *failover.Locker
+			locker locks.Locker
 		}
 		var actors []actor
 		for _, name := range []string{"A", "B", "C"} {
-			client, locker := f.newClient(name)
-			actors = append(actors, actor{client, locker})
+			client := f.connect(name)
+			actors = append(actors, actor{client, ch.New(locks.Options{}, f.links...)})
 		}
 		attempt := func(a actor) {
 			started := w.Now()
@@ -69,11 +74,13 @@ func runRandomSchedule(t *testing.T, seed uint64) (acquired, failed int) {
 				failed++
 			} else {
 				acquisitions = append(acquisitions, acquisition{
-					started: started, done: w.Now(), fence: lock.Fence(),
+					started: started, done: w.Now(), fence: locks.FenceOf(lock),
 				})
 			}
 			mu.Unlock()
-			_ = lock.Unlock(ctx)
+			if err == nil {
+				_ = lock.Unlock(ctx)
+			}
 		}
 		faults := []func(a actor, n *sim.Node){
 			func(a actor, _ *sim.Node) {

@@ -70,7 +70,7 @@ func (h *holder) work(ctx context.Context) error {
 	h.acquired.Store(true)
 	h.log.Printf("acquired %q, TTL %v", lockName, h.ttl)
 
-	if fence := locks.Fence(ctx); fence != 0 {
+	if fence := locks.FenceFromContext(ctx); fence != 0 {
 		h.write(ctx, fence)
 		// The last write ignores a lost lock on purpose, like one that a pause has delayed.
 		defer h.write(ctx, fence)

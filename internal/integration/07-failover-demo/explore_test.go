@@ -1,0 +1,33 @@
+package failover_test
+
+import (
+	"os"
+	"testing"
+
+	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/modelcheck"
+	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/story"
+)
+
+// Explores every interleaving of two clients on one node, with an expiry and one lost reply at any
+// step. Each holder's fencing token must exceed the previous one's.
+func TestExploreOneNode(t *testing.T) {
+	lock := locks.Fenced.Small()
+	lock.Nodes = 1
+	modelcheck.Run(t, modelcheck.Search{Lock: lock, Clients: 2, Budget: sim.Budget{LostReplies: 1}})
+}
+
+// Only N1 has a high counter, and it is down when the next client acquires the lock. However the
+// first client's requests interleave with expiries, the second gets a higher fencing token.
+func TestExploreDivergedCounters(t *testing.T) {
+	if os.Getenv("REDISLOCK_LONG") == "" || sim.RaceDetector {
+		t.Skip("takes ten seconds; set REDISLOCK_LONG=1 to run it, without the race detector")
+	}
+	modelcheck.Run(t, modelcheck.Search{
+		Lock:        locks.Fenced.Small(),
+		Clients:     1,
+		BeforeStart: func(s *story.Stage) { s.N(1).Set("fence:{lock:x}", "5", 0) },
+		BeforeFinal: func(s *story.Stage) { s.N(1).Crash() },
+	})
+}
