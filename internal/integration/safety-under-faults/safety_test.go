@@ -1,4 +1,5 @@
-// Package safety_test runs locks 03 to 07 and the fair lock through faults on real servers.
+// Package safety_test runs locks 03 to 07, small and production, and the fair lock through faults
+// on real servers.
 //
 // A test case is a topology and a fault. All locks run on the case's servers at the same time,
 // each with its own key, clients and network links. None of the faults loses data, so every lock
@@ -79,6 +80,8 @@ var matrix = []struct {
 // testedLocks are the locks that claim to be safe under these faults.
 var testedLocks = []locks.Chapter{
 	locks.SafeRelease, locks.Watchdog, locks.Fair, locks.Reentrant, locks.Redlock, locks.Fenced,
+	locks.SafeRelease.Small(), locks.Watchdog.Small(), locks.Reentrant.Small(),
+	locks.Redlock.Small(), locks.Fenced.Small(),
 }
 
 // concurrentCases exceeds what t.Parallel allows on a small machine. The cases mostly sleep.

@@ -59,7 +59,7 @@ type client struct {
 }
 
 func startWorkload(t *testing.T, ch locks.Chapter, topo *topology) *workload {
-	w := &workload{t: t, name: ch.Dir, chapter: ch, network: network{}}
+	w := &workload{t: t, name: ch.Name(), chapter: ch, network: network{}}
 	for _, s := range topo.primaries {
 		w.network[s.Addr()] = redistest.NewLink(t, s.Addr())
 	}
@@ -67,11 +67,11 @@ func startWorkload(t *testing.T, ch locks.Chapter, topo *topology) *workload {
 		w.clients = append(w.clients, &client{locker: w.newLocker(topo)})
 	}
 
-	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
-	defer cancel()
-	var err error
-	w.longHeld, err = w.clients[0].locker.Lock(ctx, w.longHeldName(), 10*time.Minute)
-	require.NoError(t, err, w.name)
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		var err error
+		w.longHeld, err = w.clients[0].locker.TryLock(t.Context(), w.longHeldName(), 10*time.Minute)
+		assert.NoError(c, err)
+	}, waitTimeout, pollInterval, w.name)
 
 	for _, c := range w.clients {
 		w.running.Go(func() { w.run(t.Context(), c) })
@@ -102,13 +102,23 @@ func (w *workload) newLocker(topo *topology) locks.Locker {
 // key is the Redis key of the contended lock.
 func (w *workload) key() string { return "lock:" + w.name }
 
-// longHeldName has a hash tag that puts it in the contended lock's cluster slot.
-func (w *workload) longHeldName() string { return "{" + w.key() + "}:held" }
+// longHeldName has a hash tag that puts it in the contended lock's cluster slot, so that the slot
+// always has a key to migrate.
+func (w *workload) longHeldName() string {
+	if w.chapter.IsSmall && w.chapter.HasFencing {
+		return w.name + ":held" // This lock rejects braces, and its counter stays in the slot.
+	}
+	return "{" + w.key() + "}:held"
+}
 
 func (w *workload) run(ctx context.Context, c *client) {
 	for !w.stopping.Load() && ctx.Err() == nil {
 		if w.resting.Load() {
 			time.Sleep(rand.N(maxIdleTime))
+			continue
+		}
+		if w.chapter.IsSmall {
+			w.incrementWithDo(ctx, c)
 			continue
 		}
 		err := w.increment(ctx, c)
@@ -133,18 +143,7 @@ func (w *workload) increment(ctx context.Context, c *client) error {
 	}
 	acquired := time.Now()
 
-	if w.holders.Add(1) > 1 {
-		w.overlaps.Add(1)
-	}
-	if fenced, ok := lock.(interface{ Fence() int64 }); ok {
-		previous := w.lastFence.Swap(fenced.Fence())
-		assert.Greater(w.t, fenced.Fence(), previous, "%s: fencing token", w.name)
-	}
-	value := w.counter.Load()
-	time.Sleep(workTime)
-	w.counter.Store(value + 1)
-	w.holders.Add(-1)
-	c.increments.Add(1)
+	w.criticalSection(c, locks.FenceOf(lock))
 
 	ctx, cancel = context.WithTimeout(ctx, ttl)
 	defer cancel()
@@ -155,6 +154,31 @@ func (w *workload) increment(ctx context.Context, c *client) error {
 		return nil
 	}
 	return err
+}
+
+// incrementWithDo is increment for a small lock. Such a lock does not ride out an outage, so Do may
+// fail; awaitProgress notices if it keeps failing.
+func (w *workload) incrementWithDo(ctx context.Context, c *client) {
+	_ = c.locker.Do(ctx, w.name, ttl, func(ctx context.Context) error {
+		w.criticalSection(c, locks.FenceFromContext(ctx))
+		return nil
+	})
+	// The backoff is fixed and long, so leave the waiters a chance.
+	time.Sleep(rand.N(4 * maxIdleTime))
+}
+
+func (w *workload) criticalSection(c *client, fence int64) {
+	if w.holders.Add(1) > 1 {
+		w.overlaps.Add(1)
+	}
+	if w.chapter.HasFencing {
+		assert.Greater(w.t, fence, w.lastFence.Swap(fence), "%s: fencing token", w.name)
+	}
+	value := w.counter.Load()
+	time.Sleep(workTime)
+	w.counter.Store(value + 1)
+	w.holders.Add(-1)
+	c.increments.Add(1)
 }
 
 // unlock calls Unlock until its outcome is known.
@@ -196,7 +220,10 @@ func (w *workload) verify() {
 	defer cancel()
 	_, err := w.clients[1].locker.TryLock(ctx, w.longHeldName(), ttl)
 	assert.Error(w.t, err, "%s: a second client acquired the long-held lock", w.name)
-	assert.NoError(w.t, w.unlock(ctx, w.longHeld), "%s: the long-held lock", w.name)
+	err = w.unlock(ctx, w.longHeld)
+	if !w.chapter.IsSmall { // A small lock reports a loss if it has had to release twice.
+		assert.NoError(w.t, err, "%s: the long-held lock", w.name)
+	}
 }
 
 // workloads are the workloads of one test case, one per lock.
