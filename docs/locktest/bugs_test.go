@@ -63,11 +63,11 @@ func stateless(tryLock lockFunc) func(locktest.Env) locktest.TryLock {
 	}
 }
 
-// chapter returns an Adapter.New for a chapter's lock.
+// chapter returns an Adapter.New for a chapter's lock.go.
 func chapter(number string) func(locktest.Env) locktest.TryLock {
 	ch, _ := locks.ByNumber(number)
 	return stateless(func(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
-		lock, err := ch.New(locks.Options{}, env.Redis).TryLock(ctx, env.Name, env.TTL)
+		lock, err := ch.Small().New(locks.Options{}, env.Redis).TryLock(ctx, env.Name, env.TTL)
 		if err != nil {
 			return locktest.Lock{}, err
 		}

@@ -15,11 +15,11 @@ import (
 )
 
 func chapterAdapter(chapter locks.Chapter) locktest.Adapter {
-	hasWatchdog := chapter.ErrLockLost != nil
+	hasWatchdog := chapter.Number() >= "04"
 	return locktest.Adapter{
 		Renews:      hasWatchdog,
 		ReportsLoss: hasWatchdog,
-		Extends:     hasWatchdog,
+		Extends:     hasWatchdog && !chapter.IsSmall,
 		Reentrant:   chapter.WithOwner != nil,
 		New: func(env locktest.Env) locktest.TryLock {
 			locker := chapter.New(locks.Options{}, env.Redis)
@@ -46,8 +46,10 @@ func tryChapterLock(
 			return tryChapterLock(ctx, locker, env) // The original context carries the owner.
 		},
 	}
+	if watched, ok := lock.(interface{ Context() context.Context }); ok {
+		adapted.Lost = watched.Context().Done()
+	}
 	if lease, ok := lock.(locks.Lease); ok {
-		adapted.Lost = lease.Context().Done()
 		adapted.Extend = lease.Extend
 	}
 	return adapted, nil

@@ -27,9 +27,20 @@ type column struct {
 	results []locktest.Result
 }
 
-func TestTableIsCurrent(t *testing.T) {
+func TestTableOfSmallLocksIsCurrent(t *testing.T) {
+	var columns []column
+	for _, chapter := range locks.All[1:] {
+		columns = append(columns, runScenarios(t, chapter.Number(), chapterAdapter(chapter.Small())))
+	}
+	checkBlock(t, "small", markdownTable(columns))
+}
+
+func TestTableOfProductionLocksIsCurrent(t *testing.T) {
 	var columns []column
 	for _, chapter := range locks.Packages {
+		if !chapter.HasProduction() {
+			continue
+		}
 		title := chapter.Number()
 		if chapter.HasQueue {
 			title = "fair"
@@ -43,7 +54,7 @@ func TestTableIsCurrent(t *testing.T) {
 
 func TestSampleFailureIsCurrent(t *testing.T) {
 	chapter, _ := locks.ByNumber("02")
-	results := runScenarios(t, "02", chapterAdapter(chapter)).results
+	results := runScenarios(t, "02", chapterAdapter(chapter.Small())).results
 	i := slices.IndexFunc(results, func(r locktest.Result) bool {
 		return r.Scenario == "PauseDuringRelease"
 	})
