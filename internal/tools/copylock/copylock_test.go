@@ -25,7 +25,8 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	r := repotest.New(t, gosource.Files{
-		"LICENSE": "MIT License\n",
+		"LICENSE":          "MIT License\n",
+		"03-three/lock.go": "package three\n",
 		"03-three/production/lock.go": "// Package three is a lock.\npackage three\n\n" +
 			"func New(nodes []int) {}\n",
 		"03-three/production/options.go": "package three\n\ntype Option int\n",

@@ -54,7 +54,7 @@ func (idx *index) checkMakeArgs(args string) error {
 // isLock reports whether name is a chapter's number or a variant inside a chapter, such as "fair".
 func (idx *index) isLock(name string) bool {
 	for _, dir := range []string{name + "-*", "0" + name + "-*", "[0-9][0-9]-*/" + name} {
-		if found, _ := fs.Glob(os.DirFS(idx.root), dir+"/*.go"); len(found) > 0 {
+		if found, _ := fs.Glob(os.DirFS(idx.root), dir+"/lock.go"); len(found) > 0 {
 			return true
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -24,7 +25,7 @@ type Repo struct {
 	Chapters []Chapter
 }
 
-// Chapter is a numbered directory.
+// Chapter is a numbered directory that contains a lock.go.
 type Chapter struct {
 	Number    string         // "03"
 	Dir       string         // "03-safe-release"
@@ -36,16 +37,17 @@ type Chapter struct {
 
 // Load reads the repository at root.
 func Load(root string) (*Repo, error) {
-	dirs, err := fs.Glob(os.DirFS(root), "[0-9][0-9]-*")
+	lockFiles, err := fs.Glob(os.DirFS(root), "[0-9][0-9]-*/lock.go")
 	if err != nil {
 		return nil, err
 	}
-	if len(dirs) == 0 {
+	if len(lockFiles) == 0 {
 		return nil, fmt.Errorf("%s has no chapters, such as 01-naive-setnx/lock.go", root)
 	}
 	r := &Repo{Root: root}
 	previous := "00"
-	for _, dir := range dirs {
+	for _, lockFile := range lockFiles {
+		dir := path.Dir(lockFile)
 		ch := Chapter{Number: dir[:2], Dir: dir, Previous: previous, CodeDir: dir}
 		if _, err := os.Stat(r.Path(dir + "/production")); err == nil {
 			ch.CodeDir = dir + "/production"

@@ -7,8 +7,8 @@ cd "$(dirname "$0")/../../.." || exit
 
 chapters=
 total=0
-for dir in [0-9][0-9]-*; do
-  chapters="$chapters ${dir%%-*}"
+for lock in [0-9][0-9]-*/lock.go; do
+  chapters="$chapters ${lock%%-*}"
   total=$((total + 1))
 done
 
