@@ -1,7 +1,6 @@
-// Package interview contains minimal Redis locks that each fit on a whiteboard: a ten-line lock,
-// a watchdog, a reentrant lock, Redlock and fencing tokens. It also solves two problems that look
+// Package interview contains the classic Redis lock in ten lines, and solves two problems that look
 // as if they need a lock and do not.
 //
-// The code is for reading. The chapters' packages add waiting, input validation and the handling
-// of lost replies.
+// The code is for reading. A chapter's lock.go adds waiting, input validation and the handling of
+// lost replies.
 package interview

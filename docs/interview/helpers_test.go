@@ -12,8 +12,6 @@ import (
 const (
 	key = "lock:order:1"
 	ttl = 30 * time.Second
-	// validity is the TTL minus the margin for clock drift, which is 1% and 2 ms.
-	validity = 29698 * time.Millisecond
 )
 
 // connect starts an embedded Redis and returns it with a client.
@@ -22,13 +20,4 @@ func connect(t *testing.T) (*miniredis.Miniredis, *redis.Client) {
 	rdb := redis.NewClient(&redis.Options{Addr: server.Addr()})
 	t.Cleanup(func() { require.NoError(t, rdb.Close()) })
 	return server, rdb
-}
-
-// noError returns a function that unwraps a (bool, error) result and fails t on an error.
-func noError(t *testing.T) func(bool, error) bool {
-	return func(ok bool, err error) bool {
-		t.Helper()
-		require.NoError(t, err)
-		return ok
-	}
 }
