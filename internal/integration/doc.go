@@ -11,7 +11,7 @@
 //
 // Mostly in virtual time or on miniredis:
 //
-//	NN-chapter           corner cases and model checking for one lock
+//	NN-chapter           model checking for a chapter's locks; the production lock's corner cases
 //	backward-compat      compatibility with released versions
 //	password-leaks       no password appears in errors or logs
 //

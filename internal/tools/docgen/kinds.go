@@ -11,7 +11,7 @@ import (
 
 // kind describes one kind of generated block. A page asks for one with a marker such as
 //
-//	<!-- gen:code 03-safe-release#Lock.Unlock -->
+//	<!-- gen:code 03-safe-release#Release -->
 //
 // where "code" is the kind, and the remaining words are its arguments.
 type kind struct {
