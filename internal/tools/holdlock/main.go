@@ -16,6 +16,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -118,6 +119,11 @@ func parseAddrs(list string, chapter locks.Chapter) ([]string, error) {
 	}
 	if chapter.Nodes == 1 && len(addrs) > 1 {
 		return nil, fmt.Errorf("%s uses one server, but ADDRS lists %d", chapter.Dir, len(addrs))
+	}
+	for i, addr := range addrs {
+		if slices.Contains(addrs[:i], addr) {
+			return nil, fmt.Errorf("ADDRS lists %s twice, but each node has only one vote", addr)
+		}
 	}
 	return addrs, nil
 }

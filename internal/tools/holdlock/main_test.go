@@ -32,6 +32,7 @@ func TestInvalidConfig(t *testing.T) {
 		{config{chapter: "00"}, `no chapter "00"`},
 		{config{chapter: "04", ttl: time.Millisecond}, "at least 1s"},
 		{config{chapter: "04", ttl: defaultTTL, addrs: addr + "," + addr}, "uses one server"},
+		{config{chapter: "06", ttl: defaultTTL, addrs: addr + "," + addr}, "twice"},
 		{config{chapter: "06", ttl: defaultTTL, addrs: addr + ","}, "host:port"},
 		{config{chapter: "04", ttl: defaultTTL, addrs: "redis://:secret@" + addr}, "host:port"},
 	} {
