@@ -298,10 +298,11 @@ func TestEmptyListOfNodesIsRejected(t *testing.T) {
 }
 
 func TestCancelledContextAcquiresNothing(t *testing.T) {
-	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		assert.ErrorIs(t, redlock.Do(ctx, nodes, name, ttl, mustNotRun(t)), context.Canceled)
+		assert.Zero(t, countKeys(servers))
 	})
 }
 

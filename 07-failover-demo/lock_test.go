@@ -301,10 +301,11 @@ func TestEmptyListOfNodesIsRejected(t *testing.T) {
 }
 
 func TestCancelledContextAcquiresNothing(t *testing.T) {
-	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		assert.ErrorIs(t, failover.Do(ctx, nodes, name, ttl, mustNotRun(t)), context.Canceled)
+		assert.Zero(t, countKeys(servers))
 	})
 }
 
@@ -399,6 +400,9 @@ func TestSettleNeverLowersACounter(t *testing.T) {
 		require.NoError(t, err)
 		assert.False(t, acquired)
 		assert.Zero(t, countKeys(servers))
+		for _, server := range servers {
+			server.CheckGet(t, counterKey, "9")
+		}
 	})
 }
 

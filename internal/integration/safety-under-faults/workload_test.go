@@ -69,7 +69,8 @@ func startWorkload(t *testing.T, ch locks.Chapter, topo *topology) *workload {
 
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		var err error
-		w.longHeld, err = w.clients[0].locker.TryLock(t.Context(), w.longHeldName(), 10*time.Minute)
+		name := w.newLongHeldName() // An attempt that times out can leave its key behind.
+		w.longHeld, err = w.clients[0].locker.TryLock(t.Context(), name, 10*time.Minute)
 		assert.NoError(c, err)
 	}, waitTimeout, pollInterval, w.name)
 
@@ -102,13 +103,14 @@ func (w *workload) newLocker(topo *topology) locks.Locker {
 // key is the Redis key of the contended lock.
 func (w *workload) key() string { return "lock:" + w.name }
 
-// longHeldName has a hash tag that puts it in the contended lock's cluster slot, so that the slot
-// always has a key to migrate.
-func (w *workload) longHeldName() string {
+// newLongHeldName returns a new name. Its hash tag puts it in the contended lock's cluster slot, so
+// that the slot always has a key to migrate.
+func (w *workload) newLongHeldName() string {
+	suffix := fmt.Sprint(":held:", rand.Int())
 	if w.chapter.IsSmall && w.chapter.HasFencing {
-		return w.name + ":held" // This lock rejects braces, and its counter stays in the slot.
+		return w.name + suffix // This lock rejects braces, and its counter stays in the slot.
 	}
-	return "{" + w.key() + "}:held"
+	return "{" + w.key() + "}" + suffix
 }
 
 func (w *workload) run(ctx context.Context, c *client) {
@@ -181,6 +183,17 @@ func (w *workload) criticalSection(c *client, fence int64) {
 	c.increments.Add(1)
 }
 
+// tryUntilAnswered calls TryLock until it succeeds or finds the lock busy.
+func (w *workload) tryUntilAnswered(ctx context.Context, c *client, name string) error {
+	for {
+		_, err := c.locker.TryLock(ctx, name, ttl)
+		if err == nil || errors.Is(err, w.chapter.ErrNotAcquired) || ctx.Err() != nil {
+			return err
+		}
+		time.Sleep(retryDelay)
+	}
+}
+
 // unlock calls Unlock until its outcome is known.
 func (w *workload) unlock(ctx context.Context, lock locks.Lock) error {
 	for {
@@ -218,8 +231,8 @@ func (w *workload) verify() {
 
 	ctx, cancel := context.WithTimeout(w.t.Context(), waitTimeout)
 	defer cancel()
-	_, err := w.clients[1].locker.TryLock(ctx, w.longHeldName(), ttl)
-	assert.Error(w.t, err, "%s: a second client acquired the long-held lock", w.name)
+	err := w.tryUntilAnswered(ctx, w.clients[1], w.longHeld.Key())
+	assert.ErrorIs(w.t, err, w.chapter.ErrNotAcquired, "%s: the long-held lock is lost", w.name)
 	err = w.unlock(ctx, w.longHeld)
 	if !w.chapter.IsSmall { // A small lock reports a loss if it has had to release twice.
 		assert.NoError(w.t, err, "%s: the long-held lock", w.name)
