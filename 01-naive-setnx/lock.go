@@ -14,7 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// ErrBusy means that the work did not run, because the lock was still held when the wait ended.
+// ErrBusy means that the lock was still held when the wait for it ended.
 var ErrBusy = errors.New("lock busy")
 
 // Acquire makes one attempt to acquire the lock. A busy lock is not an error.

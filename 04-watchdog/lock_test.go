@@ -272,6 +272,22 @@ func TestDeadlineCountsFromWhenTheRenewalWasSent(t *testing.T) {
 	})
 }
 
+// A goroutine that the work has left behind must be told to stop before the next holder can enter.
+func TestWorkIsCancelledBeforeTheRelease(t *testing.T) {
+	simulate(t, func(t *testing.T, _ *miniredis.Miniredis, rdb *redis.Client) {
+		var workCtx context.Context
+		intercept(t, rdb, "-- release", func(send func() error) error {
+			assert.ErrorIs(t, workCtx.Err(), context.Canceled)
+			return send()
+		})
+		err := watchdog.Do(t.Context(), rdb, name, ttl, func(ctx context.Context) error {
+			workCtx = ctx
+			return nil
+		})
+		assert.NoError(t, err)
+	})
+}
+
 func TestCancelledWorkKeepsTheLockUntilItReturns(t *testing.T) {
 	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
 		ctx, cancel := context.WithCancel(t.Context())

@@ -275,6 +275,22 @@ func TestDeadlineCountsFromWhenTheRenewalWasSent(t *testing.T) {
 	})
 }
 
+// A goroutine that the work has left behind must be told to stop before the next holder can enter.
+func TestWorkIsCancelledBeforeTheRelease(t *testing.T) {
+	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		var workCtx context.Context
+		intercept(t, nodes[0], "-- release", func(send func() error) error {
+			assert.ErrorIs(t, workCtx.Err(), context.Canceled)
+			return send()
+		})
+		err := redlock.Do(t.Context(), nodes, name, ttl, func(ctx context.Context) error {
+			workCtx = ctx
+			return nil
+		})
+		assert.NoError(t, err)
+	})
+}
+
 func TestCancelledWorkKeepsTheLockUntilItReturns(t *testing.T) {
 	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
 		ctx, cancel := context.WithCancel(t.Context())

@@ -17,7 +17,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// ErrBusy means that the work did not run, because the lock was still held when the wait ended.
+// ErrBusy means that the lock was still held when the wait for it ended.
 var ErrBusy = errors.New("lock busy")
 
 // ErrLost means that the work ran, but may not have held the lock to the end.
@@ -25,7 +25,7 @@ var ErrLost = errors.New("lock lost")
 
 var errLateReply = errors.New("the lease ran out before Redis replied")
 
-// nodeTimeout keeps a hung node from using up the lease, if the TTL is at least ten times as long.
+// nodeTimeout keeps a hung node from using up the lease, if the TTL is several seconds.
 const nodeTimeout = 250 * time.Millisecond
 
 // broadcast runs a script on all nodes in parallel, and returns the positive replies: the votes.
@@ -41,9 +41,16 @@ func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string
 	// Wait for the replies even if ctx is cancelled, or the next command could overtake this one.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), nodeTimeout)
 	defer cancel()
-	replies := make(chan *redis.Cmd, len(nodes)) // Buffered, so that a late reply does not block.
+	type reply struct {
+		vote int64
+		err  error
+	}
+	replies := make(chan reply, len(nodes)) // Buffered, so that a late reply does not block.
 	for _, node := range nodes {
-		go func() { replies <- node.Eval(ctx, script, keys, args...) }()
+		go func() {
+			vote, err := node.Eval(ctx, script, keys, args...).Int64()
+			replies <- reply{vote, err}
+		}()
 	}
 
 	// By default, go-redis ignores ctx while it waits for a reply, so enforce the timeout here.
@@ -52,11 +59,11 @@ func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string
 		select {
 		case <-ctx.Done(): // Every node that is left has timed out.
 			errs = append(errs, ctx.Err())
-		case reply := <-replies:
-			if vote, err := reply.Int64(); err != nil {
-				errs = append(errs, err)
-			} else if vote > 0 {
-				votes = append(votes, vote)
+		case r := <-replies:
+			if r.err != nil {
+				errs = append(errs, r.err)
+			} else if r.vote > 0 {
+				votes = append(votes, r.vote)
 			}
 		}
 	}
@@ -162,7 +169,8 @@ func validUntil(sent time.Time, ttl time.Duration) time.Time {
 }
 
 // Watch renews the lock until ctx is done. It cancels the returned context with ErrLost when a
-// renewal is refused, or when the deadline passes. Each renewal moves the deadline.
+// renewal is refused, or when the deadline passes. Each renewal moves the deadline. The ttl must be
+// the one that was passed to Acquire.
 func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string,
 	deadline time.Time, ttl time.Duration) context.Context {
 	leaseCtx, cancel := context.WithCancelCause(ctx)
@@ -215,6 +223,7 @@ func Do(ctx context.Context, nodes []redis.UniversalClient, name string, ttl tim
 	workCtx, stopWork := context.WithCancelCause(ctx)
 	context.AfterFunc(leaseCtx, func() { stopWork(context.Cause(leaseCtx)) })
 	defer func() {
+		stopWork(nil)
 		stopWatching()
 		// Release even if ctx has been cancelled.
 		released, releaseErr := Release(context.WithoutCancel(ctx), nodes, key, token)

@@ -2,6 +2,7 @@ package realredis_test
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	redlock "example.com/redislock/06-redlock/production"
+	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
 )
 
@@ -89,6 +91,34 @@ func TestRedlockDoesNotWaitForAHungNode(t *testing.T) {
 	t.Logf("TryLock took %.1f times as long with one of five hung", float64(hung)/float64(healthy))
 	f.servers[4].Resume()
 	awaitEmpty(t, f.servers...)
+}
+
+// An AsyncAutoPipeline client blocks when a reply is read, not when the command is sent. That must
+// not let a hung node hold up a chapter's lock.go.
+func TestSmallLocksTimeOutAnAsyncClient(t *testing.T) {
+	t.Parallel()
+	var servers []*redistest.Server
+	var nodes []redis.UniversalClient
+	for range 3 {
+		server := redistest.Start(t)
+		rdb := redis.NewClient(&redis.Options{Addr: server.Addr(), ReadTimeout: time.Hour})
+		t.Cleanup(func() { _ = rdb.Close() })
+		pipeliner, err := rdb.AsyncAutoPipeline()
+		require.NoError(t, err)
+		servers = append(servers, server)
+		nodes = append(nodes, pipeliner)
+	}
+	servers[0].Hang()
+	defer servers[0].Resume()
+
+	for _, ch := range []locks.Chapter{locks.Redlock.Small(), locks.Fenced.Small()} {
+		locker := ch.New(locks.Options{}, nodes...)
+		// On a busy machine, a healthy node can time out too and keep its key.
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
+			newName := rand.Text()
+			assert.NoError(c, locker.Do(ctx, newName, ttl, func(context.Context) error { return nil }))
+		}, waitTimeout, pollInterval, ch.Name())
+	}
 }
 
 // The lock works with two of five nodes down. With three down, the error names them and no key is

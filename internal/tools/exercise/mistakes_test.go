@@ -225,7 +225,7 @@ var mistakes = map[string][]mistake{
 			{"quorum", "len(nodes)/2 + 1", "(len(nodes) + 1) / 2"},
 		}},
 		{"errors count as votes", "Nodes that are down count against the quorum", []edit{
-			{"broadcast", "errs = append(errs, err)", "votes = append(votes, 1)"},
+			{"broadcast", "errs = append(errs, r.err)", "votes = append(votes, 1)"},
 			{"broadcast", "errs = append(errs, ctx.Err())", "votes = append(votes, 1)"},
 		}},
 		{"bare DEL", "Release deletes the holder's keys and no others", []edit{
