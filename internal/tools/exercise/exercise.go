@@ -13,6 +13,7 @@ package exercise
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"example.com/redislock/internal/tools/gosource"
@@ -93,7 +94,12 @@ func (e *Exercise) loadCode() error {
 	return nil
 }
 
-func paragraphs(text string) []string { return strings.Split(strings.TrimSpace(text), "\n\n") }
+var trailingSpace = regexp.MustCompile(`(?m)[ \t]+$`)
+
+func paragraphs(text string) []string {
+	text = trailingSpace.ReplaceAllString(text, "")
+	return strings.Split(strings.TrimSpace(text), "\n\n")
+}
 
 func (e *Exercise) dataFile(name string) string {
 	return packageDir + "/chapters/" + e.number + "/" + name

@@ -236,6 +236,7 @@ func TestLoadRejectsIncompleteExercises(t *testing.T) {
 func TestLoadRejectsBadOutlines(t *testing.T) {
 	for outline, want := range map[string]string{
 		"omit secret":                    "no judge",
+		"judge Lock01{}":                 "nothing is left to write",
 		"judge Lock01{}\n\nfunc Count":   "a comment and func",
 		"judge Lock01{}\n\nomit renamed": "renamed",
 	} {
@@ -243,4 +244,10 @@ func TestLoadRejectsBadOutlines(t *testing.T) {
 		assert.ErrorContains(t, err, "chapters/01/skeleton.txt")
 		assert.ErrorContains(t, err, want)
 	}
+}
+
+func TestOutlineIgnoresTrailingSpaces(t *testing.T) {
+	o, err := parseOutline("judge J  \n \n// F works. \nfunc F\t\n")
+	require.NoError(t, err)
+	assert.Equal(t, outline{judge: "J", contracts: map[string]string{"F": "// F works.\n"}}, o)
 }

@@ -55,6 +55,9 @@ func parseOutline(text string) (outline, error) {
 	if o.judge == "" {
 		return outline{}, errors.New("no judge is named")
 	}
+	if len(o.names()) == 0 {
+		return outline{}, errors.New("nothing is left to write")
+	}
 	return o, nil
 }
 
