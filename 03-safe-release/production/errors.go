@@ -21,11 +21,16 @@ var (
 
 	// ErrStolen means that the key holds another acquisition's token. It matches ErrNotHeld.
 	ErrStolen = fmt.Errorf("%w: its key belongs to another acquisition", ErrNotHeld)
+
+	// ErrReleaseUnconfirmed means that a release had to be resent and no longer found its token.
+	// Either the first send removed it, or the lock had been lost earlier. The lock is not held any
+	// more, and the work has run. It does not match ErrNotHeld. Monitors match its first two words.
+	ErrReleaseUnconfirmed = errors.New("release unconfirmed: the lock may have been lost earlier")
 )
 
 // isReleaseSettled reports whether the result of a release shows that the lock is no longer held.
 func isReleaseSettled(err error) bool {
-	return err == nil || errors.Is(err, ErrNotHeld)
+	return err == nil || errors.Is(err, ErrNotHeld) || errors.Is(err, ErrReleaseUnconfirmed)
 }
 
 // heldError is ErrNotAcquired together with the holder's remaining TTL.

@@ -73,7 +73,7 @@ func (l *Locker) Lock(ctx context.Context, name string, ttl time.Duration) (*Loc
 // It is cancelled when fn returns.
 //
 // Do returns the errors of fn and of [Lock.Unlock], joined. If the result matches [ErrNotHeld],
-// the key expired or was removed while fn was running.
+// the key expired or was removed while fn was running; with [ErrReleaseUnconfirmed], it may have.
 func (l *Locker) Do(
 	ctx context.Context, name string, ttl time.Duration, fn func(context.Context) error,
 ) (err error) {

@@ -21,7 +21,7 @@ func TestDeadlinePassesOnEitherClock(t *testing.T) {
 	assert.True(t, inFuture(soon))
 	assert.False(t, inFuture(afterSuspend))
 	assert.False(t, inFuture(afterClockSetBack))
-	assert.NoError(t, parseReleaseReply(replyOtherHolder, true, soon))
+	assert.ErrorIs(t, parseReleaseReply(replyOtherHolder, true, soon), ErrReleaseUnconfirmed)
 	assert.ErrorIs(t, parseReleaseReply(replyOtherHolder, true, afterSuspend), ErrStolen)
 }
 

@@ -22,6 +22,11 @@ var (
 	// ErrStolen means that the key holds another acquisition's token. It matches ErrNotHeld.
 	ErrStolen = fmt.Errorf("%w: its key belongs to another acquisition", ErrNotHeld)
 
+	// ErrReleaseUnconfirmed means that a release had to be resent and no longer found its token.
+	// Either the first send removed it, or the lock had been lost earlier. The lock is not held any
+	// more, and the work has run. It does not match ErrNotHeld. Monitors match its first two words.
+	ErrReleaseUnconfirmed = errors.New("release unconfirmed: the lock may have been lost earlier")
+
 	// ErrLockLost is the cause with which a lock's context is cancelled when mutual exclusion is
 	// no longer guaranteed. The holder must stop, and undo its work if it can.
 	ErrLockLost = errors.New("lock lost")
@@ -29,7 +34,7 @@ var (
 
 // isReleaseSettled reports whether the result of a release shows that the lock is no longer held.
 func isReleaseSettled(err error) bool {
-	return err == nil || errors.Is(err, ErrNotHeld)
+	return err == nil || errors.Is(err, ErrNotHeld) || errors.Is(err, ErrReleaseUnconfirmed)
 }
 
 // heldError is ErrNotAcquired together with the holder's remaining TTL.

@@ -86,7 +86,8 @@ func (lock *Lock) Extend(ctx context.Context, ttl time.Duration) error {
 }
 
 // Unlock cancels the lock's context, stops the watchdog and releases the lock. It returns
-// [ErrExpired] or [ErrStolen] if the lock had been lost.
+// [ErrExpired] or [ErrStolen] if the lock had been lost, and [ErrReleaseUnconfirmed] if it may
+// have been.
 // After a Redis or context error the key may still exist, and Unlock may be called again.
 // After any other result, and on a nil or zero Lock, further calls return [ErrNotHeld].
 //

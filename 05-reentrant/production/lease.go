@@ -36,7 +36,8 @@ type lease struct {
 
 	// siblingReleases counts the releases by the owner's other leases that may have removed this
 	// lease's token as an orphan. Their goroutines update it.
-	siblingReleases atomic.Int32
+	siblingReleases  atomic.Int32
+	removedBySibling atomic.Bool // Redis has confirmed that one of them did
 }
 
 func newLease(rdb redis.UniversalClient, opts *options, key, token string, owner *owner) *lease {
@@ -145,6 +146,9 @@ func (l *lease) release(ctx context.Context) error {
 	}
 	mayHaveRun := l.releaseReq.mayHaveRun || l.siblingReleases.Load() > 0
 	l.releaseErr = parseReleaseReply(reply, mayHaveRun, l.valid.deadline())
+	if errors.Is(l.releaseErr, ErrReleaseUnconfirmed) && l.removedBySibling.Load() {
+		l.releaseErr = nil
+	}
 	l.releaseSettled = isReleaseSettled(l.releaseErr)
 	return l.releaseErr
 }

@@ -218,13 +218,13 @@ func TestUnlockCanBeRetriedAfterRedisError(t *testing.T) {
 	assert.False(t, server.Exists(key))
 }
 
-// The retry finds no key. The lease has not run out, so the first attempt must have deleted it.
-func TestUnlockSurvivesLostReply(t *testing.T) {
+// The retry finds no key. The first send may have deleted it, or the lock may have been lost.
+func TestUnlockIsUnconfirmedAfterLostReply(t *testing.T) {
 	server, client := startRedis(t)
 	lock := mustLock(t, newLocker(client))
 	intercept(t, client, "eval", loseReply)
 
-	assert.NoError(t, lock.Unlock(t.Context()))
+	assert.ErrorIs(t, lock.Unlock(t.Context()), reentrant.ErrReleaseUnconfirmed)
 	assert.False(t, server.Exists(key))
 }
 
@@ -427,7 +427,7 @@ func TestReentryReleaseIsIdempotent(t *testing.T) {
 	outer, inner := lockTwice(t, newLocker(client), ttl)
 	intercept(t, client, "eval", loseReply)
 
-	assert.NoError(t, inner.Unlock(t.Context()))
+	assert.ErrorIs(t, inner.Unlock(t.Context()), reentrant.ErrReleaseUnconfirmed)
 	assert.NoError(t, outer.Unlock(t.Context()))
 }
 

@@ -101,10 +101,16 @@ func (l *lease) releaseWithOrphans(ctx context.Context) (any, error) {
 	if err != nil {
 		l.owner.addOrphan(l)
 	}
-	if removedNothing := reply != replyOK && !l.releaseReq.mayHaveRun; removedNothing {
-		for _, orphan := range orphans {
+	removed, _ := reply.([]any)
+	for _, orphan := range orphans {
+		if slices.Contains(removed, any(orphan.token)) {
+			orphan.removedBySibling.Store(true)
+		} else if !l.releaseReq.mayHaveRun {
 			orphan.siblingReleases.Add(-1)
 		}
+	}
+	if slices.Contains(removed, any(l.token)) {
+		return replyOK, nil
 	}
 	return reply, err
 }

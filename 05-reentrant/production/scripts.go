@@ -6,7 +6,7 @@ package reentrant
 // releaseScript removes a token from the key's list, along with the owner's orphaned tokens in the
 // remaining arguments, and deletes the key with the last one. A call whose lease has expired does
 // not find its token, even if its owner has acquired the lock again; with a counter it would
-// release the newer lock.
+// release the newer lock. If it removes an orphan, it replies with the removed tokens instead of 1.
 //
 // It calls DEL even on a missing key, so that a demoted primary replies READONLY instead of
 // reporting a loss from stale data.
@@ -19,10 +19,12 @@ end
 if not string.find(value, ',' .. token, 1, true) then
   return -1
 end
+local removed = {}
 for _, released in ipairs(ARGV) do
   local from, to = string.find(value, ',' .. released, 1, true)
   if from then
     value = string.sub(value, 1, from - 1) .. string.sub(value, to + 1)
+    table.insert(removed, released)
   end
 end
 local remaining = redis.call('PTTL', key)
@@ -33,6 +35,9 @@ if stillHeld and remaining < 0 then
   redis.call('SET', key, value)
 elseif stillHeld then
   redis.call('SET', key, value, 'PX', math.max(remaining, 1))
+end
+if #removed > 1 then
+  return removed
 end
 return 1`
 

@@ -220,13 +220,13 @@ func TestUnlockCanBeRetriedAfterRedisError(t *testing.T) {
 	assert.False(t, server.Exists(key))
 }
 
-// The retry finds no key. The lease has not run out, so the first attempt must have deleted it.
-func TestUnlockSurvivesLostReply(t *testing.T) {
+// The retry finds no key. The first send may have deleted it, or the lock may have been lost.
+func TestUnlockIsUnconfirmedAfterLostReply(t *testing.T) {
 	server, client := startRedis(t)
 	lock := mustLock(t, newLocker(t, client))
 	intercept(t, client, "eval", loseReply)
 
-	assert.NoError(t, lock.Unlock(t.Context()))
+	assert.ErrorIs(t, lock.Unlock(t.Context()), redlock.ErrReleaseUnconfirmed)
 	assert.False(t, server.Exists(key))
 }
 

@@ -40,12 +40,12 @@ func parseStatusReply(reply any) error {
 }
 
 // parseReleaseReply is like parseStatusReply, but allows for an earlier release that may have been
-// executed. The key cannot expire before the lease's deadline, so if the token is gone by then,
-// that release removed it.
+// executed. Before the lease's deadline, a missing token is then ambiguous: that release may have
+// removed it, but so may a restart or an eviction, which also admits another client.
 func parseReleaseReply(reply any, mayHaveRun bool, deadline time.Time) error {
 	err := parseStatusReply(reply)
 	if errors.Is(err, ErrNotHeld) && mayHaveRun && inFuture(deadline) {
-		return nil
+		return ErrReleaseUnconfirmed
 	}
 	return err
 }

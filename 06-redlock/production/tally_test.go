@@ -23,7 +23,7 @@ func TestTallyOutcome(t *testing.T) {
 		{tally{nil, nil, io.EOF, io.EOF}, quorumImpossible},
 	}
 	for _, tt := range tests {
-		assert.Equal(t, tt.want, tt.tally.outcome(), "%v", tt.tally)
+		assert.Equal(t, tt.want, tt.tally.outcome(tt.tally.succeeded()), "%v", tt.tally)
 	}
 }
 
@@ -55,6 +55,20 @@ func TestTallyRenewOrReleaseResult(t *testing.T) {
 	err := tally{nil, ErrExpired, io.EOF}.renewOrReleaseResult()
 	assert.ErrorIs(t, err, io.EOF)
 	assert.NotErrorIs(t, err, ErrNotHeld, "a quorum may still have the key")
+}
+
+func TestTallyUnconfirmedRelease(t *testing.T) {
+	unconfirmed := ErrReleaseUnconfirmed
+	assert.False(t, tally{nil, unconfirmed, errPending}.decided(), "it can still succeed")
+	assert.False(t, tally{io.EOF, unconfirmed, errPending}.decided(), "it can still be final")
+
+	assert.NoError(t, tally{nil, unconfirmed, nil}.renewOrReleaseResult())
+	assert.Equal(t, unconfirmed, tally{nil, unconfirmed, io.EOF}.renewOrReleaseResult())
+	assert.Equal(t, ErrExpired, tally{ErrExpired, unconfirmed, ErrExpired}.renewOrReleaseResult())
+
+	err := tally{io.EOF, unconfirmed, io.EOF}.renewOrReleaseResult()
+	assert.ErrorIs(t, err, io.EOF)
+	assert.NotErrorIs(t, err, unconfirmed, "a quorum may still have the key")
 }
 
 // The lock is valid for as long as a quorum is: with three nodes, until the second deadline.

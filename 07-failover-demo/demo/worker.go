@@ -207,7 +207,10 @@ func shopErrorEvent(err error) eventKind {
 func (w *worker) release(ctx context.Context, held locks.Lock) {
 	deadline := time.Now().Add(releaseTimeout)
 	for time.Now().Before(deadline) {
-		if err := held.Unlock(ctx); err == nil || errors.Is(err, w.lock.ErrNotHeld) {
+		switch err := held.Unlock(ctx); {
+		case err == nil, errors.Is(err, w.lock.ErrNotHeld):
+			return
+		case errors.Is(err, w.lock.ErrReleaseUnconfirmed):
 			return
 		}
 		time.Sleep(20 * time.Millisecond)

@@ -162,6 +162,7 @@ func TestMetricsWithLostReplies(t *testing.T) {
 
 	require.Equal(t, 1, replied["release 0"])
 	require.Equal(t, 2, replied["release 1"])
-	require.Equal(t, 2, int(got.sum("unlocks_total", "outcome=released")))
+	require.Equal(t, 1, int(got.sum("unlocks_total", "outcome=released")))
+	require.Equal(t, 1, int(got.sum("unlocks_total", "outcome=unconfirmed")))
 	require.Equal(t, executed["release"], int(got.sum("commands_total", "command=release")))
 }

@@ -31,6 +31,14 @@ groups:
             $labels.lock_name | query | sortByLabel "instance" }} {{ .Labels.instance }}{{ with .Labels.pod }} ({{ . }}){{ end }}{{ end }}
           runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislocklost
 
+      - alert: RedisLockReleaseUnconfirmed
+        expr: sum by (lock_name) (increase(redislock_unlocks_total{outcome="unconfirmed"}[10m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A holder of "{{ $labels.lock_name }}" may have lost its lease before it released.'
+          runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislockreleaseunconfirmed
+
       - alert: RedisLockHeldTooLong
         expr: sum by (lock_name) (redislock_held_too_long) > 0
         for: 1m

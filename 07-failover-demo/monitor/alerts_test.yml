@@ -80,6 +80,22 @@ tests:
     alert_rule_test:
       - {alertname: RedisLockLost, eval_time: 8m, exp_alerts: []}
 
+  - name: an unconfirmed release is a warning, not a loss
+    interval: 1m
+    input_series:
+      - {series: 'redislock_unlocks_total{lock_name="orders",outcome="unconfirmed"}', values: '0x5 1x30'}
+      - {series: 'redislock_unlocks_total{lock_name="jobs",outcome="unknown"}', values: '0x5 1x30'}
+    alert_rule_test:
+      - {alertname: RedisLockLost, eval_time: 8m, exp_alerts: []}
+      - alertname: RedisLockReleaseUnconfirmed
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, lock_name: orders}
+            exp_annotations:
+              summary: 'A holder of "orders" may have lost its lease before it released.'
+              runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislockreleaseunconfirmed
+      - {alertname: RedisLockReleaseUnconfirmed, eval_time: 20m, exp_alerts: []}
+
   - name: two processes each hold a lock for too long, one of them only briefly
     interval: 1m
     input_series:

@@ -53,11 +53,17 @@ const (
 	unlockStolen   unlockOutcome = "stolen"   // the key held another client's token
 	unlockNotHeld  unlockOutcome = "not_held" // already released, or any loss in chapter 01
 	unlockUnknown  unlockOutcome = "unknown"  // Redis failed or did not reply
+
+	unlockUnconfirmed unlockOutcome = "unconfirmed" // a resent release did not find its token
 )
 
 var unlockOutcomes = []unlockOutcome{
-	unlockReleased, unlockExpired, unlockStolen, unlockNotHeld, unlockUnknown,
+	unlockReleased, unlockExpired, unlockStolen, unlockNotHeld, unlockUnknown, unlockUnconfirmed,
 }
+
+// unconfirmedMessage begins every lock's ErrReleaseUnconfirmed. Matching it needs no field in
+// Errors, which an existing caller would leave nil and so miss the alert.
+const unconfirmedMessage = "release unconfirmed"
 
 func (e *Errors) classifyUnlock(err error) unlockOutcome {
 	switch {
@@ -69,6 +75,8 @@ func (e *Errors) classifyUnlock(err error) unlockOutcome {
 		return unlockStolen
 	case errors.Is(err, e.NotHeld):
 		return unlockNotHeld
+	case strings.HasPrefix(err.Error(), unconfirmedMessage):
+		return unlockUnconfirmed
 	default:
 		return unlockUnknown
 	}

@@ -50,9 +50,8 @@
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
 //     client's ReadTimeout. One that reaches Redis even later blocks the lock for one TTL, or
 //     restores a key that Redis had lost and so hides that loss from the holder.
-//   - If a release has to be retried after an error that does not prove it unsent, Unlock assumes
-//     that it removed the key itself, unless the TTL may have run out. Auto-pipelining clients
-//     return such errors more often.
+//   - A release that is resent, and no longer finds its token, cannot tell whether the lock had
+//     been lost. Unlock then returns [ErrReleaseUnconfirmed], or [ErrNotHeld] after the deadline.
 //
 // Start reading at fence.go and guard.go.
 package failover

@@ -84,7 +84,8 @@ func (l *Locker) Lock(ctx context.Context, name string, ttl time.Duration) (*Loc
 // It is cancelled when the lock is lost or fn returns.
 //
 // Do returns the errors of fn and of [Lock.Unlock], joined. The result matches [ErrLockLost] if
-// a loss was detected while fn was running, and [ErrNotHeld] if the release detected one.
+// a loss was detected while fn was running, [ErrNotHeld] if the release detected one, and
+// [ErrReleaseUnconfirmed] if the release could not rule one out.
 func (l *Locker) Do(
 	ctx context.Context, name string, ttl time.Duration, fn func(context.Context) error,
 ) (err error) {

@@ -32,20 +32,22 @@ func newTally(nodes int) tally {
 	return slices.Repeat(tally{errPending}, nodes)
 }
 
-// outcome reports whether a quorum has been reached, has become impossible, or is still open.
-func (t tally) outcome() outcome {
+// outcome reports whether that many votes are a quorum, cannot become one, or still can.
+func (t tally) outcome(votes int) outcome {
 	switch needed := quorumSize(len(t)); {
-	case t.succeeded() >= needed:
+	case votes >= needed:
 		return quorumReached
-	case t.succeeded()+t.count(errPending) < needed:
+	case votes+t.count(errPending) < needed:
 		return quorumImpossible
 	default:
 		return undecided
 	}
 }
 
+// decided reports whether the operation has succeeded or failed. A release that can no longer
+// succeed stays open for as long as it may still end as unconfirmed.
 func (t tally) decided() bool {
-	return t.outcome() != undecided
+	return t.outcome(t.succeeded()) != undecided && t.outcome(t.released()) != undecided
 }
 
 // decidedOrSplit also reports true for a split vote: a majority has replied to an acquire, but
@@ -56,6 +58,11 @@ func (t tally) decidedOrSplit() bool {
 
 func (t tally) succeeded() int {
 	return t.count(nil)
+}
+
+// released returns the number of nodes that have confirmed a release or may have executed it.
+func (t tally) released() int {
+	return t.succeeded() + t.count(ErrReleaseUnconfirmed)
 }
 
 // count returns the number of results that match target.
@@ -72,7 +79,7 @@ func (t tally) count(target error) int {
 // acquireResult returns the overall result of an acquire. A failure counts as contention if some
 // node is held by another client and the nodes that have not failed could form a quorum.
 func (t tally) acquireResult() error {
-	if t.outcome() == quorumReached {
+	if t.outcome(t.succeeded()) == quorumReached {
 		return nil
 	}
 	held := t.count(ErrNotAcquired)
@@ -104,8 +111,10 @@ func (t tally) timeUntilFree() time.Duration {
 // if the nodes that may still have the key cannot form a quorum.
 func (t tally) renewOrReleaseResult() error {
 	switch {
-	case t.outcome() == quorumReached:
+	case t.outcome(t.succeeded()) == quorumReached:
 		return nil
+	case t.outcome(t.released()) == quorumReached:
+		return ErrReleaseUnconfirmed
 	case len(t)-t.count(ErrNotHeld) < quorumSize(len(t)):
 		return t.lossError()
 	default:
@@ -121,8 +130,8 @@ func (t tally) lossError() error {
 	return ErrExpired
 }
 
-// nodeErrors combines the failures into one error. It does not wrap ErrNotAcquired or ErrNotHeld,
-// because callers would mistake one node's reply for the quorum's.
+// nodeErrors combines the failures into one error. It does not wrap the sentinel errors, because
+// callers would mistake one node's reply for the quorum's.
 func (t tally) nodeErrors() error {
 	var combined error
 	for i, err := range t {
@@ -131,7 +140,7 @@ func (t tally) nodeErrors() error {
 			continue
 		case errors.Is(err, ErrNotAcquired):
 			err = errors.New("busy")
-		case errors.Is(err, ErrNotHeld):
+		case isReleaseSettled(err):
 			err = errors.New(err.Error())
 		}
 		combined = joinErrors(combined, fmt.Errorf("node %d: %w", i+1, err))

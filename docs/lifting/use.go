@@ -30,6 +30,9 @@ func withOrderLock(
 	switch {
 	case errors.Is(err, lock.ErrLockLost), errors.Is(err, lock.ErrNotHeld):
 		return fmt.Errorf("%w: %w", errOverlap, err)
+	case succeeded && errors.Is(err, lock.ErrReleaseUnconfirmed):
+		slog.Warn("the work is done, but the lock may have been lost", "error", err)
+		return nil
 	case succeeded && err != nil:
 		slog.Warn("release failed, the lock will expire", "error", err)
 		return nil

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	lock "example.com/redislock/04-watchdog/production"
+	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 )
@@ -67,6 +68,17 @@ func TestOrderLockTranslatesErrors(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A caller that got an error would repeat work that is complete.
+func TestOrderLockSucceedsAfterAnUnconfirmedRelease(t *testing.T) {
+	history := timeline.Run(t, func(w *sim.World) {
+		a := w.AddClient("A", w.AddNode("Redis"))
+		a.LoseReply(resp.Releases, 1)
+		work := func(context.Context) error { return nil }
+		require.NoError(t, withOrderLock(context.Background(), lock.New(a.Redis()), work))
+	})
+	require.Len(t, history.Times("release", "0"), 1, "the retry finds no key")
 }
 
 func TestOrderLockReportsLoss(t *testing.T) {

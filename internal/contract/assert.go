@@ -36,6 +36,7 @@ func classify(ch locks.Chapter, err error) string {
 		{"ErrExpired", ch.ErrExpired},
 		{"ErrStolen", ch.ErrStolen},
 		{"ErrNotHeld", ch.ErrNotHeld},
+		{"ErrReleaseUnconfirmed", ch.ErrReleaseUnconfirmed},
 		{"DeadlineExceeded", context.DeadlineExceeded},
 		{"Canceled", context.Canceled},
 	}

@@ -25,7 +25,7 @@ type handle struct {
 func (h *handle) Unlock(ctx context.Context) error {
 	h.t.replaceExpected(h.redisKey, h.value, anyValue)
 	err := h.raw.Unlock(ctx)
-	if err == nil || errors.Is(err, h.t.ErrNotHeld) {
+	if err == nil || errors.Is(err, h.t.ErrNotHeld) || errors.Is(err, h.t.ErrReleaseUnconfirmed) {
 		h.t.replaceExpected(h.redisKey, anyValue, noKey)
 	}
 	return err

@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"context"
 	"errors"
 	"net"
 	"time"
@@ -136,7 +137,8 @@ var releaseOutcomeCases = []testCase{
 			// A loaded machine may need more than one call.
 			definite := eventually(func() bool {
 				err := lock.Unlock(ctx)
-				return err == nil || errors.Is(err, t.ErrNotHeld)
+				return err == nil || errors.Is(err, t.ErrNotHeld) ||
+					errors.Is(err, t.ErrReleaseUnconfirmed)
 			})
 			assert.True(t, definite, "the outcome is still unknown")
 		},
@@ -144,12 +146,12 @@ var releaseOutcomeCases = []testCase{
 	{
 		name: "R4_lost_reply_is_not_expired",
 		description: "The release succeeds but its reply is lost. The retry finds no key, and " +
-			"Unlock still reports success.",
+			"Unlock reports the release as unconfirmed, not the lock as lost.",
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			lock := a.mustAcquire(key)
 			a.LoseReply(resp.Releases, 1)
-			assert.NoError(t, lock.Unlock(ctx), "Unlock after a lost reply")
+			assertUnconfirmed(t, lock)
 		},
 	},
 	{
@@ -165,7 +167,7 @@ var releaseOutcomeCases = []testCase{
 	{
 		name: "R4_unlock_can_be_retried_after_lost_replies",
 		description: "The handle remembers that a release may have run, even across an error " +
-			"reply, so a later Unlock reports success.",
+			"reply, so a later Unlock reports it as unconfirmed.",
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			lock := a.mustAcquire(key)
@@ -177,13 +179,13 @@ var releaseOutcomeCases = []testCase{
 			t.server.FailCommands(replyPermanent)
 			assertOtherError(t, lock.Unlock(ctx))
 			t.server.Recover()
-			assert.NoError(t, lock.Unlock(ctx), "Unlock after a lost reply")
+			assertUnconfirmed(t, lock)
 		},
 	},
 	{
 		name: "R4_lost_reply_is_not_stolen",
 		description: "All replies to A's release are lost, and B acquires the lock. A's TTL has " +
-			"not elapsed, so its release must have worked, and a retry reports success.",
+			"not elapsed, so its release may have worked, and a retry is unconfirmed.",
 		since: "03",
 		run: func(t *fixture) {
 			a := t.newClient("A")
@@ -192,7 +194,24 @@ var releaseOutcomeCases = []testCase{
 			assertUnknownOutcome(t, lock.Unlock(ctx))
 			restore()
 			t.newClient("B").mustAcquire(key)
-			assert.NoError(t, lock.Unlock(ctx))
+			assertUnconfirmed(t, lock)
+		},
+	},
+	{
+		name: "R4_resent_release_does_not_hide_a_loss",
+		description: "Redis loses A's key, and B acquires the lock. A's release fails on a dead " +
+			"connection and is resent. Do must not report success.",
+		since: "03",
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			err := a.Do(ctx, func(context.Context) error {
+				t.expireKey(redisKey)
+				t.newClient("B").mustAcquire(key)
+				a.LoseRequest(resp.Releases, 1)
+				return nil
+			})
+			assertErrorIsOnly(t, err, t.ErrReleaseUnconfirmed)
+			assert.NotErrorIs(t, err, t.ErrLockLost)
 		},
 	},
 	{
@@ -243,4 +262,12 @@ var releaseOutcomeCases = []testCase{
 			assertErrorIsOnly(t, lock.Unlock(ctx), t.ErrExpired)
 		},
 	},
+}
+
+// assertUnconfirmed checks that Unlock claims neither success nor a loss, and that this is final.
+func assertUnconfirmed(t *fixture, lock *handle) {
+	err := lock.Unlock(ctx)
+	require.Error(t, err)
+	assert.ErrorIs(t, err, t.ErrReleaseUnconfirmed, "Unlock after a lost reply")
+	assert.ErrorIs(t, lock.Unlock(ctx), t.ErrNotHeld)
 }

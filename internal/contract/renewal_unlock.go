@@ -181,7 +181,7 @@ var renewalUnlockCases = []testCase{
 	{
 		name: "R4_next_unlock_remembers_a_lost_reply",
 		description: "A release succeeds, its reply is lost, and its retries get LOADING. The " +
-			"next Unlock finds no key and reports success.",
+			"next Unlock finds no key and is unconfirmed.",
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			lock := a.mustAcquire(key)
@@ -194,7 +194,7 @@ var renewalUnlockCases = []testCase{
 			})
 			assert.ErrorContains(t, lock.Unlock(ctx), replyLoading)
 			t.server.Recover()
-			assert.NoError(t, lock.Unlock(ctx))
+			assertUnconfirmed(t, lock)
 		},
 	},
 	{

@@ -98,6 +98,8 @@ var SafeRelease = Chapter{
 	ErrNotHeld:     saferelease.ErrNotHeld,
 	ErrExpired:     saferelease.ErrExpired,
 	ErrStolen:      saferelease.ErrStolen,
+
+	ErrReleaseUnconfirmed: saferelease.ErrReleaseUnconfirmed,
 }
 
 // Watchdog renews its lease.
@@ -121,6 +123,8 @@ var Watchdog = Chapter{
 	ErrExpired:     watchdog.ErrExpired,
 	ErrStolen:      watchdog.ErrStolen,
 	ErrLockLost:    watchdog.ErrLockLost,
+
+	ErrReleaseUnconfirmed: watchdog.ErrReleaseUnconfirmed,
 }
 
 // Fair is Watchdog with a FIFO queue. It is not a chapter of its own, so it is not in All.
@@ -145,6 +149,8 @@ var Fair = Chapter{
 	ErrExpired:     fair.ErrExpired,
 	ErrStolen:      fair.ErrStolen,
 	ErrLockLost:    fair.ErrLockLost,
+
+	ErrReleaseUnconfirmed: fair.ErrReleaseUnconfirmed,
 }
 
 // Reentrant lets an owner acquire a lock that it already holds.
@@ -169,6 +175,8 @@ var Reentrant = Chapter{
 	ErrExpired:     reentrant.ErrExpired,
 	ErrStolen:      reentrant.ErrStolen,
 	ErrLockLost:    reentrant.ErrLockLost,
+
+	ErrReleaseUnconfirmed: reentrant.ErrReleaseUnconfirmed,
 }
 
 // Redlock acquires on a quorum of independent nodes.
@@ -192,6 +200,8 @@ var Redlock = Chapter{
 	ErrExpired:     redlock.ErrExpired,
 	ErrStolen:      redlock.ErrStolen,
 	ErrLockLost:    redlock.ErrLockLost,
+
+	ErrReleaseUnconfirmed: redlock.ErrReleaseUnconfirmed,
 }
 
 // Fenced is Redlock with fencing tokens.
@@ -216,4 +226,6 @@ var Fenced = Chapter{
 	ErrExpired:     failover.ErrExpired,
 	ErrStolen:      failover.ErrStolen,
 	ErrLockLost:    failover.ErrLockLost,
+
+	ErrReleaseUnconfirmed: failover.ErrReleaseUnconfirmed,
 }

@@ -225,6 +225,33 @@ func TestUnlockRetriedAfterSiblingRelease(t *testing.T) {
 	})
 }
 
+// A sibling's release succeeds on a new key, which never listed the lost acquisition's token.
+func TestSiblingReleaseOfANewKeyDoesNotHideLoss(t *testing.T) {
+	withOuterLock(t, func(f *fixture) {
+		f.node.Delete(redisKey)
+		f.node.FailCommands("ERR rejected")
+		require.Error(f, f.outer.Unlock(ctx))
+		f.node.Recover()
+
+		require.NoError(f, f.mustAcquire(ttl).Unlock(ctx))
+		require.ErrorIs(f, f.outer.Unlock(ctx), reentrant.ErrExpired)
+	})
+}
+
+// Without the sibling's reply, nothing shows whether it found the token.
+func TestUnlockRetriedAfterUnconfirmedSiblingRelease(t *testing.T) {
+	withOuterLock(t, func(f *fixture) {
+		inner := f.mustAcquire(ttl)
+		f.node.FailCommands("ERR rejected")
+		require.Error(f, inner.Unlock(ctx))
+		f.node.Recover()
+
+		f.client.LoseReply(resp.Releases, 1)
+		require.ErrorIs(f, f.outer.Unlock(ctx), reentrant.ErrReleaseUnconfirmed)
+		require.ErrorIs(f, inner.Unlock(ctx), reentrant.ErrReleaseUnconfirmed)
+	})
+}
+
 // A sibling's release that Redis rejected has removed nothing, so a missing key is still a loss.
 func TestRejectedSiblingReleaseDoesNotHideLoss(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {

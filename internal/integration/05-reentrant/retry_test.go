@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	reentrant "example.com/redislock/05-reentrant/production"
 	"example.com/redislock/internal/resp"
 )
 
@@ -33,22 +34,22 @@ func TestReleaseIsIdempotent(t *testing.T) {
 		second := f.mustAcquire(ttl)
 		third := f.mustAcquire(ttl)
 		f.client.LoseReply(resp.Releases, 3)
-		require.NoError(f, third.Unlock(ctx))
+		require.ErrorIs(f, third.Unlock(ctx), reentrant.ErrReleaseUnconfirmed)
 		require.Equal(f, f.valueFor(f.outer, second), f.node.Value(redisKey))
 		require.NoError(f, second.Unlock(ctx))
 		require.NoError(f, f.outer.Context().Err())
 		f.client.LoseReply(resp.Releases, 3)
-		require.NoError(f, f.outer.Unlock(ctx))
+		require.ErrorIs(f, f.outer.Unlock(ctx), reentrant.ErrReleaseUnconfirmed)
 		require.Empty(f, f.node.Value(redisKey))
 	})
 	require.Len(t, history.Times("release", "-1"), 1, "the inner retry finds its token gone")
 	require.Len(t, history.Times("release", "0"), 1, "the outer retry finds the key gone")
 }
 
-// A retried inner Unlock reports success within its own TTL, even if the shorter outer lease has
+// A retried inner Unlock reports no loss within its own TTL, even if the shorter outer lease has
 // run out in the meantime.
 // Covers R4 in docs/faults.md.
-func TestRetriedInnerUnlockSucceedsAfterOuterIsLost(t *testing.T) {
+func TestRetriedInnerUnlockOutlastsTheOuterLease(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(time.Hour)
 		f.AdvanceTo(time.Second)
@@ -58,7 +59,7 @@ func TestRetriedInnerUnlockSucceedsAfterOuterIsLost(t *testing.T) {
 		f.client.Partition()
 		f.AdvanceTo(40 * time.Second)
 		f.client.Heal()
-		require.NoError(f, inner.Unlock(ctx))
+		require.ErrorIs(f, inner.Unlock(ctx), reentrant.ErrReleaseUnconfirmed)
 	})
 }
 

@@ -7,10 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	redlock "example.com/redislock/06-redlock/production"
+	"example.com/redislock/internal/resp"
 )
 
 // Unlock needs the hung node for its quorum and times out after two seconds. The second call
-// remembers which nodes have already released.
+// remembers which nodes have already released. The hung node has executed the first release unseen.
 func TestUnlockRetriesOnlyUnconfirmedNodes(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		f.nodes[2].Set(redisKey, otherToken, ttl)
@@ -23,10 +24,22 @@ func TestUnlockRetriesOnlyUnconfirmedNodes(t *testing.T) {
 		f.nodes[1].Resume()
 		f.AdvanceTo(4 * time.Second)
 		f.nodes[0].Hang()
-		require.NoError(f, lock.Unlock(ctx))
+		require.ErrorIs(f, lock.Unlock(ctx), redlock.ErrReleaseUnconfirmed)
 		require.InDelta(f, 4*time.Second, f.Now(), float64(instant))
 		require.Empty(f, f.nodes[0].Value(redisKey))
 		require.Empty(f, f.nodes[1].Value(redisKey))
+	})
+}
+
+// N1's reply is lost, and its retry finds no key. The slow N3 completes a quorum of confirmations.
+func TestQuorumOutvotesAnUnconfirmedRelease(t *testing.T) {
+	withNodes(t, 3, func(f *fixture) {
+		client := f.newClient("A")
+		client.links[2].Redis().AddHook(delayScript("release", time.Second))
+		lock := f.mustAcquire(client)
+		f.AdvanceTo(time.Second)
+		client.links[0].LoseReply(resp.Releases, 1)
+		require.NoError(f, lock.Unlock(ctx))
 	})
 }
 

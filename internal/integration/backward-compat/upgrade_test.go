@@ -18,6 +18,10 @@ import (
 // beforeProduction is the last release in which a chapter's own package was the production lock.
 const beforeProduction = "d3b731e"
 
+// corrected matches the released tests that expect a wrong result: success from a resent release
+// that no longer finds its token.
+const corrected = "^(TestUnlockSurvivesLostReply|TestReentryReleaseIsIdempotent)$"
+
 func skipUnlessLong(t *testing.T) {
 	if os.Getenv("REDISLOCK_LONG") == "" {
 		t.Skip("slow: set REDISLOCK_LONG=1")
@@ -38,7 +42,7 @@ func TestReleasedTestsPass(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, chapters, 7)
 	goTest := func(t *testing.T, dir string, files ...string) {
-		args := append([]string{"test", "-vet=off", "-count=1"}, files...)
+		args := append([]string{"test", "-vet=off", "-count=1", "-skip", corrected}, files...)
 		run(t, filepath.Join(release, dir), workspaceEnv(work), "go", args...)
 	}
 	for _, dir := range chapters {

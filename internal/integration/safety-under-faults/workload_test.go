@@ -198,7 +198,7 @@ func (w *workload) tryUntilAnswered(ctx context.Context, c *client, name string)
 func (w *workload) unlock(ctx context.Context, lock locks.Lock) error {
 	for {
 		err := lock.Unlock(ctx)
-		if err == nil {
+		if err == nil || errors.Is(err, w.chapter.ErrReleaseUnconfirmed) {
 			return nil
 		}
 		if errors.Is(err, w.chapter.ErrNotHeld) || ctx.Err() != nil {
