@@ -6,6 +6,12 @@ import (
 	"time"
 )
 
+// The bounds of the wait for the remaining nodes after a split vote.
+const (
+	minSplitTimeout = 50 * time.Millisecond
+	maxSplitTimeout = 500 * time.Millisecond
+)
+
 // A round is one operation in progress on all nodes.
 type round struct {
 	nodeLeases []*nodeLease
@@ -39,16 +45,29 @@ func (r *round) awaitQuorum(ctx context.Context) tally {
 	return r.tally
 }
 
-// awaitGrant is like awaitQuorum, but waits only splitTimeout longer once the vote is split.
-// Otherwise competing clients would block each other's nodes while they wait for one that is down.
-func (r *round) awaitGrant(ctx context.Context, splitTimeout time.Duration) tally {
-	r.collect(ctx, tally.decidedOrSplit)
+// awaitGrant is like awaitQuorum, but waits only briefly once the vote is split: a quorum has
+// replied, but some of those nodes are busy. Otherwise competing clients would block each other's
+// nodes while they wait for one that is down.
+func (r *round) awaitGrant(ctx context.Context) tally {
+	r.collect(ctx, tally.availabilityKnown)
 	if r.tally.decided() {
 		return r.tally
 	}
-	ctx, cancel := withRequestTimeout(ctx, splitTimeout)
+	ctx, cancel := withRequestTimeout(ctx, r.splitTimeout())
 	defer cancel()
 	return r.awaitQuorum(ctx)
+}
+
+// splitTimeout returns how long to wait for the pending nodes. A distant node gets time to reply,
+// and one that has stopped replying gets little.
+func (r *round) splitTimeout() time.Duration {
+	timeout := minSplitTimeout
+	for i, err := range r.tally {
+		if errors.Is(err, errPending) {
+			timeout = max(timeout, maxSplitTimeout-r.nodeLeases[i].node.silence())
+		}
+	}
+	return timeout
 }
 
 // collect adds results to the tally until enough reports true. If ctx is done first, the nodes

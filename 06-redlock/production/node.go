@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -14,12 +15,39 @@ import (
 type node struct {
 	rdb redis.UniversalClient
 
-	mu       sync.Mutex
-	releases map[string][]chan struct{} // those in progress, by key; each is closed when it ends
+	mu          sync.Mutex
+	releases    map[string][]chan struct{} // those in progress, by key; each is closed when it ends
+	silentSince time.Time                  // when the first acquire after the last reply was sent
 }
 
 func newNode(rdb redis.UniversalClient) *node {
 	return &node{rdb: rdb, releases: make(map[string][]chan struct{})}
+}
+
+// recordAcquire notes that an acquire is about to be sent.
+func (n *node) recordAcquire() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.silentSince.IsZero() {
+		n.silentSince = time.Now()
+	}
+}
+
+// recordReply notes that the node has replied to an acquire.
+func (n *node) recordReply() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.silentSince = time.Time{}
+}
+
+// silence returns for how long the node has owed a reply to an acquire.
+func (n *node) silence() time.Duration {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.silentSince.IsZero() {
+		return 0
+	}
+	return time.Since(n.silentSince)
 }
 
 // pendingReleases returns a channel for each release of key that is in progress.

@@ -14,9 +14,6 @@ const defaultRequestTimeout = time.Second
 // unlimited stands for a duration without a limit.
 const unlimited = time.Duration(math.MaxInt64)
 
-// defaultSplitTimeout applies unless WithRequestTimeout is given; see options.splitTimeout.
-const defaultSplitTimeout = 50 * time.Millisecond
-
 // options holds a Locker's configuration. It does not change after New.
 type options struct {
 	minBackoff time.Duration
@@ -89,9 +86,7 @@ func WithRenewEvery(d time.Duration) Option {
 // Redis. The default, also selected by 0, is one second; for a renewal or Extend it is at most a
 // quarter of the TTL. The client's ReadTimeout also bounds each command.
 //
-// The watchdog's renewals may take up to a third of the remaining lease. When the nodes are split
-// between competing clients, an attempt by default waits only 50 ms for the remaining nodes. An
-// explicit timeout replaces that too, so a long one stalls contended locks while a node is down.
+// The watchdog's renewals may take up to a third of the remaining lease.
 func WithRequestTimeout(d time.Duration) Option {
 	return func(l *Locker) { l.opts.requestTimeout = d }
 }
@@ -111,12 +106,6 @@ func (o *options) renewInterval(ttl time.Duration) time.Duration {
 // because a slow reply that the lock is busy is still useful.
 func (o *options) acquireTimeout() time.Duration {
 	return cmp.Or(o.requestTimeout, defaultRequestTimeout)
-}
-
-// splitTimeout returns how long an attempt waits for the remaining nodes after a split vote. It is
-// short because the keys that the attempt holds meanwhile block every other client.
-func (o *options) splitTimeout() time.Duration {
-	return cmp.Or(o.requestTimeout, defaultSplitTimeout)
 }
 
 // renewTimeout returns the timeout of one renewal of a lease with the given TTL.

@@ -37,7 +37,7 @@ func (q *quorumLease) acquire(ctx context.Context, ttl time.Duration) error {
 	defer cancel()
 
 	round := q.broadcast(func(n *nodeLease) error { return n.acquire(reqCtx, ttl) })
-	err := round.awaitGrant(reqCtx, q.opts.splitTimeout()).acquireResult()
+	err := round.awaitGrant(reqCtx).acquireResult()
 	if err == nil {
 		err = q.checkUsable(ctx)
 	}

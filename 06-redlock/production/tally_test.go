@@ -36,7 +36,8 @@ func TestTallyAcquireResult(t *testing.T) {
 	}{
 		{tally{nil, long, short}, true, time.Second},
 		{tally{short, long, errPending}, true, time.Minute},
-		{tally{short, io.EOF, errPending}, true, 0},
+		{tally{short, io.EOF, long}, true, time.Minute},
+		{tally{short, io.EOF, errPending}, false, 0},
 		{tally{short, io.EOF, io.EOF}, false, 0},
 	}
 	for _, tt := range tests {

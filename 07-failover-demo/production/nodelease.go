@@ -2,6 +2,7 @@ package failover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -57,8 +58,13 @@ func (n *nodeLease) acquire(ctx context.Context, ttl time.Duration) error {
 	ctx, cancel := detach(ctx, lateGrantWindow)
 	defer cancel()
 	n.acquireErr = n.awaitEarlierReleases(ctx)
-	if n.acquireErr == nil {
-		n.acquireErr = n.lease.acquire(ctx, ttl)
+	if n.acquireErr != nil {
+		return n.acquireErr
+	}
+	n.node.recordAcquire()
+	n.acquireErr = n.lease.acquire(ctx, ttl)
+	if n.acquireErr == nil || errors.Is(n.acquireErr, ErrNotAcquired) {
+		n.node.recordReply()
 	}
 	return n.acquireErr
 }
@@ -96,8 +102,8 @@ func (n *nodeLease) release(ctx context.Context, deadline time.Time) error {
 	if n.acquireErr != nil {
 		return errNotGranted
 	}
-	if !inFuture(deadline) {
-		// A slow acquire has used up the time. No caller is waiting, but the key must still go.
+	if n.lease.releaseReq.sentAt.IsZero() {
+		// A slow acquire may have used up the caller's time, but the key must still go.
 		deadline = time.Now().Add(unlockTimeout)
 	}
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)

@@ -50,14 +50,19 @@ func (t tally) decided() bool {
 	return t.outcome(t.succeeded()) != undecided && t.outcome(t.released()) != undecided
 }
 
-// decidedOrSplit also reports true for a split vote: a majority has replied to an acquire, but
-// some of those nodes are held by another client.
-func (t tally) decidedOrSplit() bool {
-	return t.decided() || t.succeeded()+t.count(ErrNotAcquired) >= quorumSize(len(t))
+// availabilityKnown reports whether a quorum has replied to an acquire, or no longer can. Until
+// then, a failure could be either contention or an outage.
+func (t tally) availabilityKnown() bool {
+	return t.outcome(t.replied()) != undecided
 }
 
 func (t tally) succeeded() int {
 	return t.count(nil)
+}
+
+// replied returns the number of nodes that have granted an acquire or reported the lock as busy.
+func (t tally) replied() int {
+	return t.succeeded() + t.count(ErrNotAcquired)
 }
 
 // released returns the number of nodes that have confirmed a release or may have executed it.
@@ -76,15 +81,13 @@ func (t tally) count(target error) int {
 	return n
 }
 
-// acquireResult returns the overall result of an acquire. A failure counts as contention if some
-// node is held by another client and the nodes that have not failed could form a quorum.
+// acquireResult returns the overall result of an acquire. A failure counts as contention only if a
+// quorum has replied: during an outage, a busy node may hold just another client's failed attempt.
 func (t tally) acquireResult() error {
 	if t.outcome(t.succeeded()) == quorumReached {
 		return nil
 	}
-	held := t.count(ErrNotAcquired)
-	available := t.succeeded() + held + t.count(errPending)
-	if held == 0 || available < quorumSize(len(t)) {
+	if t.outcome(t.replied()) != quorumReached {
 		return t.nodeErrors()
 	}
 	return fmt.Errorf("%w: %w", heldError{remaining: t.timeUntilFree()}, t.nodeErrors())

@@ -113,6 +113,22 @@ func TestBusyOnlyIfHungNodesCannotFormAQuorum(t *testing.T) {
 	}
 }
 
+// With a majority down, a key on the last node may be only another client's failed attempt.
+func TestOutageIsNotContention(t *testing.T) {
+	withNodes(t, 3, func(f *fixture) {
+		client := f.newClient("A")
+		f.nodes[0].Set(redisKey, otherToken, time.Hour)
+		f.nodes[1].Crash()
+		f.nodes[2].Hang()
+		waitCtx, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		_, err := client.Lock(waitCtx, "order:1", ttl)
+		require.ErrorContains(f, err, "node 3: no reply")
+		require.NotErrorIs(f, err, redlock.ErrNotAcquired)
+		require.Less(f, f.Now(), 7*time.Second, "Lock gives up when its patience ends")
+	})
+}
+
 func TestCancelAfterAcquireKeepsLateGrants(t *testing.T) {
 	withNodes(t, 5, func(f *fixture) {
 		client := f.newClient("A")

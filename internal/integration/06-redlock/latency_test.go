@@ -26,12 +26,12 @@ func TestHungMinorityAddsNoLatency(t *testing.T) {
 	})
 }
 
-func TestAcquireFailsOnceQuorumIsImpossible(t *testing.T) {
-	withNodes(t, 4, func(f *fixture) {
-		for _, n := range f.nodes[:2] {
+func TestAcquireFailsOnceAQuorumIsBusy(t *testing.T) {
+	withNodes(t, 5, func(f *fixture) {
+		for _, n := range f.nodes[:3] {
 			n.Set(redisKey, otherToken, ttl)
 		}
-		for _, n := range f.nodes[2:] {
+		for _, n := range f.nodes[3:] {
 			n.Hang()
 		}
 		_, err := f.newClient("A").TryLock(ctx, "order:1", ttl)
@@ -95,14 +95,33 @@ func TestShortTTLAllowsForARoundTrip(t *testing.T) {
 	})
 }
 
-// While an attempt waits for a hung node, the keys that it holds block every other client.
+// While an attempt waits for a hung node, the keys that it holds block every other client. Only the
+// first one waits long, whatever the request timeout.
 func TestSplitVoteGivesUpQuickly(t *testing.T) {
+	for _, requestTimeout := range []time.Duration{0, 2 * time.Second} {
+		withNodes(t, 3, func(f *fixture) {
+			client := f.newClient("A", redlock.WithRequestTimeout(requestTimeout))
+			f.nodes[1].Set(redisKey, otherToken, ttl)
+			f.nodes[2].Hang()
+			for _, want := range []time.Duration{500 * time.Millisecond, 50 * time.Millisecond} {
+				start := time.Now()
+				_, err := client.TryLock(ctx, "order:1", ttl)
+				require.ErrorIs(f, err, redlock.ErrNotAcquired)
+				require.InDelta(f, want, time.Since(start), float64(instant))
+			}
+		})
+	}
+}
+
+// N1 has a leftover key, so the lock is free only with the vote of the distant N3.
+func TestSplitVoteWaitsForADistantNode(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
-		f.nodes[1].Set(redisKey, otherToken, ttl)
-		f.nodes[2].Hang()
-		_, err := f.newClient("A").TryLock(ctx, "order:1", ttl)
-		require.ErrorIs(f, err, redlock.ErrNotAcquired)
-		require.InDelta(f, 50*time.Millisecond, f.Now(), float64(instant))
+		client := f.newClient("A")
+		client.links[2].Redis().AddHook(delayScript("acquire", 200*time.Millisecond))
+		f.nodes[0].Set(redisKey, otherToken, ttl)
+		for range 5 {
+			require.NoError(f, f.mustAcquire(client).Unlock(ctx))
+		}
 	})
 }
 

@@ -31,6 +31,20 @@ func TestUnlockRetriesOnlyUnconfirmedNodes(t *testing.T) {
 	})
 }
 
+// N3's release queues behind its slow acquire until Unlock's two seconds have almost passed.
+func TestReleaseAfterASlowAcquireGetsItsFullTime(t *testing.T) {
+	withNodes(t, 3, func(f *fixture) {
+		client := f.newClient("A", redlock.WithRequestTimeout(2*time.Second))
+		client.links[2].Redis().AddHook(delayScript("acquire", 1900*time.Millisecond))
+		client.links[2].Redis().AddHook(delayScript("release", 300*time.Millisecond))
+		require.NoError(f, f.mustAcquire(client).Unlock(ctx))
+		f.AdvanceTo(2 * time.Second)
+		require.NotEmpty(f, f.nodes[2].Value(redisKey))
+		f.AdvanceTo(3 * time.Second)
+		f.requireNoKeys()
+	})
+}
+
 // N1's reply is lost, and its retry finds no key. The slow N3 completes a quorum of confirmations.
 func TestQuorumOutvotesAnUnconfirmedRelease(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
