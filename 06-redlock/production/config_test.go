@@ -177,6 +177,13 @@ func TestConfigNeedsOnlyNodes(t *testing.T) {
 	assert.NoError(t, lock.Unlock(t.Context()))
 }
 
+func TestConfigOmittedDelayHasItsDefault(t *testing.T) {
+	assert.NoError(t, configError(jsonWithFields(`"retry_delay": "200ms"`)))
+	assert.NoError(t, configError(jsonWithFields(`"max_retry_delay": "1s"`)))
+	assert.ErrorContains(t, configError(jsonWithFields(`"retry_delay": "1s"`)),
+		"retry_delay (1s) must be at most max_retry_delay (500ms)")
+}
+
 func TestConfigClientsFailFastWhenNodesAreDown(t *testing.T) {
 	config := redlock.Config{RequestTimeout: redlock.Duration(time.Minute)}
 	locker, servers := openOnTestNodes(t, config)
