@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
+	"github.com/alicebob/miniredis/v2/server"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -182,6 +183,29 @@ func TestConfigOmittedDelayHasItsDefault(t *testing.T) {
 	assert.NoError(t, configError(jsonWithFields(`"max_retry_delay": "1s"`)))
 	assert.ErrorContains(t, configError(jsonWithFields(`"retry_delay": "1s"`)),
 		"retry_delay (1s) must be at most max_retry_delay (500ms)")
+}
+
+// Unlock returns at the quorum, while the slow node has not received its release.
+func TestConfigCloseWaitsForPendingReleases(t *testing.T) {
+	servers, _ := startNodes(t, 3)
+	config := redlock.Config{RequestTimeout: redlock.Duration(ttl / 2)}
+	for _, server := range servers {
+		config.Nodes = append(config.Nodes, server.Addr())
+	}
+	locker, closeClients, err := config.Open()
+	require.NoError(t, err)
+	lock := mustLock(t, locker)
+	awaitKey(t, servers)
+	servers[2].Server().SetPreHook(func(_ *server.Peer, command string, _ ...string) bool {
+		if command == "EVAL" {
+			time.Sleep(100 * time.Millisecond)
+		}
+		return false
+	})
+
+	require.NoError(t, lock.Unlock(t.Context()))
+	require.NoError(t, closeClients())
+	assert.False(t, servers[2].Exists(key))
 }
 
 func TestConfigClientsFailFastWhenNodesAreDown(t *testing.T) {

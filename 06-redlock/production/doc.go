@@ -26,6 +26,7 @@
 //   - A crashed holder blocks other clients for at most one TTL.
 //   - A call returns as soon as a quorum is reached or impossible. The remaining nodes finish in
 //     the background, so they can lack the key just after TryLock, or have it just after Unlock.
+//     Call [Locker.WaitForReleases] before the process exits.
 //   - A failed attempt is rolled back on every node on which it may have created the key.
 //
 // # Limits

@@ -2,6 +2,7 @@ package redlock
 
 import (
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -55,6 +56,13 @@ func (n *node) pendingReleases(key string) []chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Clone(n.releases[key])
+}
+
+// allPendingReleases is like pendingReleases, for every key.
+func (n *node) allPendingReleases() []chan struct{} {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.Concat(slices.Collect(maps.Values(n.releases))...)
 }
 
 // trackRelease lists a release of key as pending until done is closed.

@@ -107,6 +107,27 @@ func (l *Locker) Do(
 	return fn(workCtx)
 }
 
+// WaitForReleases waits until the releases in progress have ended, or ctx is done. Unlock returns
+// as soon as a quorum has released, so call this before closing the clients or exiting. Otherwise
+// the slower nodes keep their keys until they expire.
+func (l *Locker) WaitForReleases(ctx context.Context) error {
+	if l == nil {
+		return nil
+	}
+	var pending []chan struct{}
+	for _, n := range l.nodes {
+		pending = append(pending, n.allPendingReleases()...)
+	}
+	for _, done := range pending {
+		select {
+		case <-done:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
 // attempt tries to acquire the lock once.
 func (l *Locker) attempt(ctx context.Context, name string, ttl time.Duration) (*Lock, error) {
 	key := l.redisKey(name)

@@ -1,6 +1,7 @@
 package redlock_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -41,6 +42,23 @@ func TestReleaseAfterASlowAcquireGetsItsFullTime(t *testing.T) {
 		f.AdvanceTo(2 * time.Second)
 		require.NotEmpty(f, f.nodes[2].Value(redisKey))
 		f.AdvanceTo(3 * time.Second)
+		f.requireNoKeys()
+	})
+}
+
+func TestWaitForReleasesIsBoundedByItsContext(t *testing.T) {
+	withNodes(t, 3, func(f *fixture) {
+		client := f.newClient("A")
+		client.links[2].Redis().AddHook(delayScript("release", time.Second))
+		lock := f.mustAcquire(client)
+		f.AdvanceTo(time.Second)
+		require.NoError(f, lock.Unlock(ctx))
+
+		short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
+		defer cancel()
+		require.ErrorIs(f, client.WaitForReleases(short), context.DeadlineExceeded)
+		require.NotEmpty(f, f.nodes[2].Value(redisKey))
+		require.NoError(f, client.WaitForReleases(ctx))
 		f.requireNoKeys()
 	})
 }
