@@ -2,6 +2,7 @@ package redlock
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net"
 	"strings"
@@ -34,6 +35,7 @@ func (r *request) doWithRetry(ctx context.Context, b *backoff) (any, error) {
 // doWithResend sends the request without backoff. It resends only if the connection was at fault:
 // go-redis discards that connection and the next one may work.
 func (r *request) doWithResend(ctx context.Context) (any, error) {
+	var connErr error // why the connection of an earlier send was unusable
 	idleConns := 0
 	for resends := 0; ; resends++ {
 		reply, err := r.sendOnce(ctx)
@@ -45,7 +47,10 @@ func (r *request) doWithResend(ctx context.Context) (any, error) {
 			return nil, r.markOutcome(err)
 		}
 		if contextErr(ctx) != nil {
-			return nil, r.markOutcome(retryableError{noReplyError(ctx, r.rdb)})
+			return nil, r.markOutcome(retryableError{joinErrors(noReplyError(ctx, r.rdb), connErr)})
+		}
+		if class.staleConn {
+			connErr = err
 		}
 		if class.staleConn && resends == 0 {
 			idleConns = countIdleConns(ctx, r.rdb)
@@ -97,7 +102,7 @@ func classify(err error) errorClass {
 		return errorClass{retryable: true, staleConn: true}
 	case errors.As(err, new(redis.Error)):
 		return errorClass{retryable: isTransientReply(err)}
-	case errors.Is(err, redis.ErrClosed):
+	case errors.Is(err, redis.ErrClosed), errors.As(err, new(*tls.CertificateVerificationError)):
 		return errorClass{}
 	case isConnectError(err):
 		return errorClass{retryable: true}

@@ -2,6 +2,8 @@ package contract
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -165,6 +167,42 @@ var outageCases = []testCase{
 				check("no reply|deadline exceeded", mayWarn, tlsTo(t.realServer().Addr()))
 			}
 			wg.Wait()
+		},
+	},
+	{
+		name: "C9_bad_certificate_is_named",
+		description: "A certificate that the client does not trust is a permanent error, and " +
+			"proves that nothing was sent.",
+		since: "03",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			bad := &tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}
+			a := t.newColdClient("A", func(o *redis.Options) {
+				o.Dialer = func(context.Context, string, string) (net.Conn, error) {
+					return nil, bad
+				}
+			})
+			_, err := a.Lock(ctx, key, ttl)
+			assert.ErrorIs(t, err, bad)
+			assert.NotRegexp(t, orphanWarning, err)
+			assert.Less(t, t.now(), time.Second)
+		},
+	},
+	{
+		name: "C9_timeout_keeps_the_earlier_cause",
+		description: "If the request times out during a resend, the error also names what the " +
+			"previous send failed with, such as a TLS alert.",
+		since: "03",
+		only:  virtualTime,
+		skip:  usesQuorum, // The attempt ends while its nodes are still resending.
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			a.addHook(func(context.Context, redis.Cmder, redis.ProcessHook) error {
+				time.Sleep(700 * time.Millisecond) // virtual
+				return errInjected
+			})
+			_, err := a.TryLock(ctx, key, ttl)
+			assert.ErrorIs(t, err, errInjected)
 		},
 	},
 	{
