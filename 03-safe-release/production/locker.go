@@ -12,14 +12,15 @@ import (
 
 // A Locker acquires locks on one Redis. It is safe for concurrent use.
 type Locker struct {
-	rdb  redis.UniversalClient
-	opts options
+	rdb       redis.UniversalClient
+	opts      options
+	rollbacks *rollbackQueue
 }
 
 // New returns a Locker that stores its locks in rdb. It does not contact Redis.
 // A nil client or an invalid option is reported when a lock is acquired.
 func New(rdb redis.UniversalClient, opts ...Option) *Locker {
-	l := &Locker{rdb: rdb, opts: defaultOptions()}
+	l := &Locker{rdb: rdb, opts: defaultOptions(), rollbacks: newRollbackQueue()}
 	for _, opt := range opts {
 		opt(l)
 	}

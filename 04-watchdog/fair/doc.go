@@ -48,8 +48,8 @@
 //   - While its slot migrates, TryLock can fail with TRYAGAIN, and Lock takes one attempt longer.
 //   - Without permission for pub/sub, or with a Ring client, waiters may have to rely on polling.
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
-//     client's ReadTimeout. One that reaches Redis even later blocks the lock for one TTL, or
-//     restores a key that Redis had lost and so hides that loss from the holder.
+//     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback
+//     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
 //   - A release that is resent, and no longer finds its token, cannot tell whether the lock had
 //     been lost. Unlock then returns [ErrReleaseUnconfirmed], or [ErrNotHeld] after the deadline.
 //

@@ -12,14 +12,15 @@ import (
 
 // A Locker acquires locks on one Redis. It is safe for concurrent use.
 type Locker struct {
-	rdb  redis.UniversalClient
-	opts options
+	rdb       redis.UniversalClient
+	opts      options
+	rollbacks *rollbackQueue
 }
 
 // New returns a Locker that stores its locks in rdb. It does not contact Redis.
 // A nil client or an invalid option is reported when a lock is acquired.
 func New(rdb redis.UniversalClient, opts ...Option) *Locker {
-	l := &Locker{rdb: rdb, opts: defaultOptions()}
+	l := &Locker{rdb: rdb, opts: defaultOptions(), rollbacks: newRollbackQueue()}
 	for _, opt := range opts {
 		opt(l)
 	}
@@ -115,7 +116,7 @@ func (l *Locker) prepareLease(name string) (*lease, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newLease(l.rdb, &l.opts, l.redisKey(name), token), nil
+	return newLease(l.rdb, l.rollbacks, &l.opts, l.redisKey(name), token), nil
 }
 
 // attempt tries to acquire the lease once, by sending req.

@@ -12,14 +12,15 @@ import (
 
 // A Locker acquires locks on one Redis. It is safe for concurrent use.
 type Locker struct {
-	rdb  redis.UniversalClient
-	opts options
+	rdb       redis.UniversalClient
+	opts      options
+	rollbacks *rollbackQueue
 }
 
 // New returns a Locker that stores its locks in rdb. It does not contact Redis.
 // A nil client or an invalid option is reported when a lock is acquired.
 func New(rdb redis.UniversalClient, opts ...Option) *Locker {
-	l := &Locker{rdb: rdb, opts: defaultOptions()}
+	l := &Locker{rdb: rdb, opts: defaultOptions(), rollbacks: newRollbackQueue()}
 	for _, opt := range opts {
 		opt(l)
 	}
@@ -108,7 +109,7 @@ func (l *Locker) attempt(
 	reqCtx, cancel := withRequestTimeout(ctx, l.opts.acquireTimeout())
 	defer cancel()
 
-	lease := newLease(l.rdb, &l.opts, key, token)
+	lease := newLease(l.rdb, l.rollbacks, &l.opts, key, token)
 	if err := lease.acquire(reqCtx, ttl, b); err != nil {
 		rethrowPanic(err)
 		return nil, acquireError(ctx, name, ttl, err)

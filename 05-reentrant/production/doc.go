@@ -42,8 +42,8 @@
 //   - Goroutines that share an owner do not exclude each other.
 //   - A nested acquisition's longer TTL stays on the key until the outer lease is renewed.
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
-//     client's ReadTimeout. One that reaches Redis even later blocks the lock for one TTL, or
-//     restores a key that Redis had lost and so hides that loss from the holder.
+//     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback
+//     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
 //   - A release that is resent, and no longer finds its token, cannot tell whether the lock had
 //     been lost. Unlock then returns [ErrReleaseUnconfirmed], or [ErrNotHeld] after the deadline.
 //

@@ -17,11 +17,12 @@ var errLateReply = unknownOutcomeError{
 // A lease manages one acquisition's key on one Redis and tracks its validity.
 // It is not safe for concurrent use.
 type lease struct {
-	rdb   redis.UniversalClient
-	opts  *options
-	key   string
-	token string
-	owner *owner
+	rdb       redis.UniversalClient
+	rollbacks *rollbackQueue
+	opts      *options
+	key       string
+	token     string
+	owner     *owner
 
 	valid    validity
 	onChange func(validity) // nil until watch is called
@@ -40,9 +41,13 @@ type lease struct {
 	removedBySibling atomic.Bool // Redis has confirmed that one of them did
 }
 
-func newLease(rdb redis.UniversalClient, opts *options, key, token string, owner *owner) *lease {
+func newLease(
+	rdb redis.UniversalClient, rollbacks *rollbackQueue, opts *options,
+	key, token string, owner *owner,
+) *lease {
 	return &lease{
 		rdb:           rdb,
+		rollbacks:     rollbacks,
 		opts:          opts,
 		key:           key,
 		token:         token,
@@ -101,9 +106,7 @@ func (l *lease) acceptGrant(reply any, granted validity) error {
 // every client until it expires. It is the last use of the lease.
 func (l *lease) rollback(ctx context.Context, acquireReq *request) {
 	acquireReq.inFlight.Wait() // the release must not overtake the acquire
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlockTimeout)
-	defer cancel()
-	_ = l.release(ctx)   // best effort: the TTL is the fallback
+	l.rollbacks.run(ctx, l.release)
 	l.owner.addOrphan(l) // a delayed acquire can still add the token to the list
 }
 

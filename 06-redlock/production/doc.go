@@ -43,8 +43,8 @@
 //     each lost or missed it, even at different times.
 //   - The lock is not reentrant: a nested Lock of the same name waits for itself.
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
-//     client's ReadTimeout. One that reaches Redis even later blocks the lock for one TTL, or
-//     restores a key that Redis had lost and so hides that loss from the holder.
+//     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback
+//     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
 //   - A release that is resent, and no longer finds its token, cannot tell whether the lock had
 //     been lost. Unlock then returns [ErrReleaseUnconfirmed], or [ErrNotHeld] after the deadline.
 //

@@ -111,6 +111,13 @@ func (n *nodeLease) release(ctx context.Context, deadline time.Time) error {
 	return n.lease.release(ctx)
 }
 
+// rollback releases the key if the node has granted it. A failed acquire rolls itself back.
+func (n *nodeLease) rollback(ctx context.Context) {
+	if n.acquireErr == nil {
+		n.lease.rollbacks.run(ctx, n.lease.release)
+	}
+}
+
 // detach returns a context that ignores the cancellation of ctx, but keeps its values and times
 // out the given time after its deadline. ctx must have a deadline.
 func detach(ctx context.Context, extra time.Duration) (context.Context, func()) {

@@ -24,7 +24,7 @@ func newQuorumLease(nodes []*node, opts *options, key, token string) *quorumLeas
 	untilRelease, cancel := context.WithCancel(context.Background())
 	q := &quorumLease{opts: opts, cancelPending: cancel, validities: make([]validity, len(nodes))}
 	for i, node := range nodes {
-		lease := newLease(node.rdb, opts, key, token)
+		lease := newLease(node.rdb, node.rollbacks, opts, key, token)
 		lease.watch(func(v validity) { q.setNodeValidity(i, v) })
 		q.nodeLeases = append(q.nodeLeases, newNodeLease(untilRelease, node, lease))
 	}
@@ -62,7 +62,10 @@ func (q *quorumLease) checkUsable(ctx context.Context) error {
 // have granted the lock; a node that grants it later releases it in the background.
 func (q *quorumLease) rollback(ctx context.Context) {
 	granted := q.grantingNodes()
-	round := q.broadcastRelease(ctx, time.Now().Add(unlockTimeout))
+	round := q.broadcastRelease(func(n *nodeLease) error {
+		n.rollback(ctx)
+		return nil
+	})
 	for _, i := range granted {
 		select {
 		case <-round.done[i]:
@@ -81,18 +84,18 @@ func (q *quorumLease) renew(ctx context.Context, ttl time.Duration) error {
 // release deletes the key on every node that has granted the lock. ctx must have a deadline.
 func (q *quorumLease) release(ctx context.Context) error {
 	deadline, _ := ctx.Deadline()
-	round := q.broadcastRelease(ctx, deadline)
+	round := q.broadcastRelease(func(n *nodeLease) error { return n.release(ctx, deadline) })
 
 	// The nodes retry until the deadline. Wait slightly longer, to learn why they failed.
-	ctx, cancel := detach(ctx, unlockGrace)
+	waitCtx, cancel := detach(ctx, unlockGrace)
 	defer cancel()
-	return round.awaitQuorum(ctx).renewOrReleaseResult()
+	return round.awaitQuorum(waitCtx).renewOrReleaseResult()
 }
 
 // broadcastRelease cancels any renewals in progress and starts the release on all nodes.
-func (q *quorumLease) broadcastRelease(ctx context.Context, deadline time.Time) *round {
+func (q *quorumLease) broadcastRelease(release func(*nodeLease) error) *round {
 	q.cancelPending()
-	round := q.broadcast(func(n *nodeLease) error { return n.release(ctx, deadline) })
+	round := q.broadcast(release)
 	for i, n := range q.nodeLeases {
 		n.node.trackRelease(n.lease.key, round.done[i])
 	}

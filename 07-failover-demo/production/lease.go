@@ -17,11 +17,12 @@ var errLateReply = unknownOutcomeError{
 // A lease manages one acquisition's key on one Redis and tracks its validity.
 // It is not safe for concurrent use.
 type lease struct {
-	rdb     redis.UniversalClient
-	opts    *options
-	key     string
-	token   string
-	counter atomic.Int64 // the node's fencing counter, 0 until acquired; read by other goroutines
+	rdb       redis.UniversalClient
+	rollbacks *rollbackQueue
+	opts      *options
+	key       string
+	token     string
+	counter   atomic.Int64 // the node's fencing counter, 0 until acquired; read by other goroutines
 
 	valid    validity
 	onChange func(validity) // nil until watch is called
@@ -35,9 +36,12 @@ type lease struct {
 	releaseErr     error    // the result, once settled
 }
 
-func newLease(rdb redis.UniversalClient, opts *options, key, token string) *lease {
+func newLease(
+	rdb redis.UniversalClient, rollbacks *rollbackQueue, opts *options, key, token string,
+) *lease {
 	return &lease{
 		rdb:           rdb,
+		rollbacks:     rollbacks,
 		opts:          opts,
 		key:           key,
 		token:         token,
@@ -93,9 +97,7 @@ func (l *lease) acceptGrant(reply any, granted validity) error {
 // every client until it expires. It is the last use of the lease.
 func (l *lease) rollback(ctx context.Context, acquireReq *request) {
 	acquireReq.inFlight.Wait() // the release must not overtake the acquire
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlockTimeout)
-	defer cancel()
-	_ = l.release(ctx) // best effort: the TTL is the fallback
+	l.rollbacks.run(ctx, l.release)
 }
 
 // renew resets the key's TTL if the key still holds the token.

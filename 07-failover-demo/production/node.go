@@ -14,7 +14,8 @@ import (
 
 // A node is one of a Locker's independent Redis servers.
 type node struct {
-	rdb redis.UniversalClient
+	rdb       redis.UniversalClient
+	rollbacks *rollbackQueue
 
 	mu          sync.Mutex
 	releases    map[string][]chan struct{} // those in progress, by key; each is closed when it ends
@@ -22,7 +23,11 @@ type node struct {
 }
 
 func newNode(rdb redis.UniversalClient) *node {
-	return &node{rdb: rdb, releases: make(map[string][]chan struct{})}
+	return &node{
+		rdb:       rdb,
+		rollbacks: newRollbackQueue(),
+		releases:  make(map[string][]chan struct{}),
+	}
 }
 
 // recordAcquire notes that an acquire is about to be sent.
