@@ -85,6 +85,8 @@ func WithRenewEvery(d time.Duration) Option {
 // WithRequestTimeout sets how long an attempt to acquire, a renewal and [Lock.Extend] wait for
 // Redis. The default, also selected by 0, is one second; for a renewal or Extend it is at most a
 // quarter of the TTL. The client's ReadTimeout also bounds each command.
+//
+// The watchdog's renewals may take up to a third of the remaining lease.
 func WithRequestTimeout(d time.Duration) Option {
 	return func(l *Locker) { l.opts.requestTimeout = d }
 }

@@ -2,6 +2,7 @@ package reentrant
 
 import (
 	"context"
+	"errors"
 	"time"
 )
 
@@ -29,14 +30,19 @@ func (lock *Lock) stopWatchdog() {
 // and leaseContext enforces the deadline.
 func (lock *Lock) renewLoop(ttl time.Duration) {
 	defer close(lock.renewDone)
+	delay := lock.nextRenewal(ttl)
 	for {
 		select {
 		case <-lock.ctx.Done():
 			return
 
-		case <-time.After(lock.nextRenewal(ttl)):
+		case <-time.After(delay):
 			err := lock.renew(lock.ctx, ttl, lock.scheduledTimeout())
 			lock.ctx.recordRenewal(err)
+			delay = lock.nextRenewal(ttl)
+			if errors.As(err, new(timeoutError)) {
+				delay = minRetryDelay // the timeout has served as the backoff
+			}
 
 		case ext := <-lock.extensions:
 			err := lock.renew(ext.ctx, ext.ttl, lock.extensionTimeout(ext.ttl))
@@ -44,6 +50,7 @@ func (lock *Lock) renewLoop(ttl time.Duration) {
 			if err == nil || ext.ttl < ttl { // Redis may have applied a shorter TTL despite err
 				ttl = ext.ttl
 			}
+			delay = lock.nextRenewal(ttl)
 			ext.result <- err
 		}
 	}
@@ -90,7 +97,10 @@ func renewalDelay(now time.Time, valid validity, interval time.Duration) time.Du
 // scheduledTimeout returns the timeout of a renewal that the watchdog starts by itself.
 func (lock *Lock) scheduledTimeout() time.Duration {
 	valid := lock.ctx.validity()
-	return lock.locker.opts.renewTimeout(valid.ttl)
+	// No caller is waiting, so a slow reply gets up to a third of the remaining lease. Limiting that
+	// to the time since the last success retries early at first, and doubles with each timeout.
+	patient := min(time.Until(valid.deadline())/3, time.Since(valid.start))
+	return max(lock.locker.opts.renewTimeout(valid.ttl), patient)
 }
 
 // extensionTimeout returns the timeout of a call to Extend. It leaves time for another renewal

@@ -2,6 +2,7 @@ package redlock
 
 import (
 	"context"
+	"errors"
 	"time"
 )
 
@@ -29,14 +30,19 @@ func (lock *Lock) stopWatchdog() {
 // and leaseContext enforces the deadline.
 func (lock *Lock) renewLoop(ttl time.Duration) {
 	defer close(lock.renewDone)
+	delay := lock.nextRenewal(ttl)
 	for {
 		select {
 		case <-lock.ctx.Done():
 			return
 
-		case <-time.After(lock.nextRenewal(ttl)):
+		case <-time.After(delay):
 			err := lock.renew(lock.ctx, ttl, lock.scheduledTimeout())
 			lock.ctx.recordRenewal(err)
+			delay = lock.nextRenewal(ttl)
+			if errors.As(err, new(timeoutError)) {
+				delay = minRetryDelay // the timeout has served as the backoff
+			}
 
 		case ext := <-lock.extensions:
 			err := lock.renew(ext.ctx, ext.ttl, lock.extensionTimeout(ext.ttl))
@@ -44,6 +50,7 @@ func (lock *Lock) renewLoop(ttl time.Duration) {
 			if err == nil || ext.ttl < ttl { // Redis may have applied a shorter TTL despite err
 				ttl = ext.ttl
 			}
+			delay = lock.nextRenewal(ttl)
 			ext.result <- err
 		}
 	}

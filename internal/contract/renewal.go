@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -231,6 +232,39 @@ var renewalCases = []testCase{
 			lock := a.mustAcquire(key)
 			t.advanceTo(2 * time.Minute)
 			assert.NoError(t, lock.cause())
+		},
+	},
+	{
+		name: "W2_lease_survives_slow_replies",
+		description: "Every reply takes longer than the request timeout. No caller is waiting " +
+			"for a renewal, so the watchdog waits for them.",
+		run: func(t *fixture) {
+			for _, renewEvery := range []time.Duration{0, time.Second} {
+				a := t.newClient("A").withOptions(locks.Options{RenewEvery: renewEvery})
+				lock, err := a.TryLock(ctx, key, 15*time.Second)
+				require.NoError(t, err)
+				a.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+					defer time.Sleep(1500 * time.Millisecond) // virtual
+					return next(ctx, cmd)
+				})
+				t.advance(2 * time.Minute)
+				assert.NoError(t, lock.cause())
+				assert.NoError(t, lock.Unlock(ctx))
+			}
+		},
+	},
+	{
+		name: "W2_dead_connection_is_retried_early",
+		description: "A renewal that gets no reply is repeated while most of the remaining lease " +
+			"is left, however long the client's ReadTimeout.",
+		run: func(t *fixture) {
+			a := t.newClient("A", contextTimeouts, func(o *redis.Options) {
+				o.ReadTimeout = time.Minute
+			})
+			a.mustAcquire(key)
+			a.DeliverLate(resp.Extends) // never delivered
+			t.advanceTo(17 * time.Second)
+			assert.Len(t, t.renewalTimes(), 1)
 		},
 	},
 	{
