@@ -78,7 +78,8 @@ func TestPatienceCountsFromFirstFailure(t *testing.T) {
 		{84, outage, true},
 		{85, outage, false},
 	}
-	state := waitState{patience: 5 * time.Second}
+	opts := defaultOptions() // five seconds
+	state := opts.newWaitState()
 	for _, attempt := range attempts {
 		now := time.Unix(attempt.second, 0)
 		state.record(attempt.err, now)

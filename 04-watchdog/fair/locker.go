@@ -49,6 +49,7 @@ func (l *Locker) TryLock(ctx context.Context, name string, ttl time.Duration) (*
 // [ErrNotAcquired] and the context's error.
 //
 // Lock also retries during a Redis outage, for as long as [WithPatience] allows.
+// [WithMaxWait] limits the whole wait.
 //
 // If Lock fails, it leaves the queue before it returns. That takes one round trip, for which it
 // waits at most 250 ms, even if ctx is done.
@@ -63,7 +64,7 @@ func (l *Locker) Lock(ctx context.Context, name string, ttl time.Duration) (*Loc
 	defer w.close(ctx)
 
 	backoff := l.opts.newBackoff()
-	state := waitState{patience: l.opts.patience}
+	state := l.opts.newWaitState()
 	for {
 		started := time.Now()
 		lock, err := w.attempt(ctx, name, ttl, backoff)
@@ -74,7 +75,7 @@ func (l *Locker) Lock(ctx context.Context, name string, ttl time.Duration) (*Loc
 		if contextErr(ctx) == nil && !state.shouldRetry(time.Now()) {
 			return nil, err
 		}
-		if w.wait(ctx, backoff) != nil {
+		if w.wait(ctx, backoff, time.Until(state.limit)) != nil {
 			return nil, withContextError(ctx, state.err())
 		}
 	}

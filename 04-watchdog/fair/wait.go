@@ -12,10 +12,15 @@ import (
 // waitState tracks the failed attempts of one Lock call and decides whether to try again.
 type waitState struct {
 	patience    time.Duration
+	limit       time.Time // no attempt follows one that ends at or after this time
 	lastErr     error
 	earlierErr  error     // of the attempt before, if that one failed because of an outage
 	contended   bool      // some attempt found the lock held
 	outageStart time.Time // when the current run of Redis failures began; zero if there is none
+}
+
+func (o *options) newWaitState() *waitState {
+	return &waitState{patience: o.patience, limit: time.Now().Add(o.maxWait)}
 }
 
 // record notes the error of an attempt that began at the given time.
@@ -43,6 +48,9 @@ func (s *waitState) inOutage() bool {
 
 // shouldRetry reports whether another attempt is worthwhile.
 func (s *waitState) shouldRetry(now time.Time) bool {
+	if !now.Before(s.limit) {
+		return false
+	}
 	if !s.inOutage() {
 		return true
 	}

@@ -102,18 +102,18 @@ func (w *waiter) recordFailure(attempt attemptRecord) {
 	}
 }
 
-// wait blocks until the next attempt is due, and returns the context's error, if any.
-// It never depends on the subscription: a wake-up only shortens the wait.
-func (w *waiter) wait(ctx context.Context, b *backoff) error {
+// wait blocks until the next attempt is due, at most for maxDelay, and returns the context's
+// error, if any. It never depends on the subscription: a wake-up only shortens the wait.
+func (w *waiter) wait(ctx context.Context, b *backoff, maxDelay time.Duration) error {
 	if !errors.Is(w.last.err, ErrNotAcquired) {
-		return sleep(ctx, b.next())
+		return sleep(ctx, min(b.next(), maxDelay))
 	}
 	subscribers.start(w.sub)
 	select {
 	case <-w.wakeup:
 		w.polled = false
 		b.reset() // the whole queue now waits for this waiter, so it retries errors quickly
-	case <-time.After(b.nextPoll(remainingTTL(w.last.err))):
+	case <-time.After(min(b.nextPoll(remainingTTL(w.last.err)), maxDelay)):
 		w.polled = true
 	case <-ctx.Done():
 	}

@@ -45,12 +45,13 @@ func (l *Locker) TryLock(ctx context.Context, name string, ttl time.Duration) (*
 // [ErrNotAcquired] and the context's error.
 //
 // Lock also retries during a Redis outage, for as long as [WithPatience] allows.
+// [WithMaxWait] limits the whole wait.
 func (l *Locker) Lock(ctx context.Context, name string, ttl time.Duration) (*Lock, error) {
 	if err := l.validate(ctx, name, ttl); err != nil {
 		return nil, err
 	}
 	backoff := l.opts.newBackoff()
-	state := waitState{patience: l.opts.patience}
+	state := l.opts.newWaitState()
 	for {
 		started := time.Now()
 		lock, err := l.attempt(ctx, name, ttl, backoff)
@@ -61,7 +62,8 @@ func (l *Locker) Lock(ctx context.Context, name string, ttl time.Duration) (*Loc
 		if contextErr(ctx) == nil && !state.shouldRetry(time.Now()) {
 			return nil, err
 		}
-		if sleep(ctx, backoff.nextWithin(remainingTTL(err))) != nil {
+		delay := min(backoff.nextWithin(remainingTTL(err)), time.Until(state.limit))
+		if sleep(ctx, delay) != nil {
 			return nil, withContextError(ctx, state.err())
 		}
 	}

@@ -19,6 +19,7 @@ type options struct {
 	minBackoff time.Duration
 	maxBackoff time.Duration
 	patience   time.Duration
+	maxWait    time.Duration
 	holder     string
 	keyPrefix  string
 
@@ -32,6 +33,7 @@ func defaultOptions() options {
 		minBackoff: 10 * time.Millisecond,
 		maxBackoff: 500 * time.Millisecond,
 		patience:   5 * time.Second,
+		maxWait:    unlimited,
 		keyPrefix:  "lock:",
 		maxHold:    unlimited,
 	}
@@ -54,9 +56,19 @@ func WithBackoff(initial, maximum time.Duration) Option {
 // the first failure.
 //
 // Waiting for the lock or for a pooled connection is not an outage. A hung Redis that ties up the
-// whole pool looks like the latter, so only the caller's context bounds that case.
+// whole pool looks like the latter, so only the caller's context and [WithMaxWait] bound it.
 func WithPatience(d time.Duration) Option {
 	return func(l *Locker) { l.opts.patience = d }
+}
+
+// WithMaxWait limits how long [Locker.Lock] and [Locker.Do] wait for the lock, without limiting the
+// work as a deadline on their context would. By default, only that context limits the wait.
+//
+// There is always at least one attempt, so with 0 or less, Do runs its function only if the lock is
+// free. The last attempt starts when d has passed, and is not interrupted. Its error is returned,
+// and matches [ErrNotAcquired] if the lock is still busy.
+func WithMaxWait(d time.Duration) Option {
+	return func(l *Locker) { l.opts.maxWait = max(d, 0) }
 }
 
 // unsafeHolderChars matches the characters that may not appear in a holder's name.

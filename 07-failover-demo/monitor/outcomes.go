@@ -17,7 +17,7 @@ type attemptOutcome string
 
 const (
 	attemptAcquired  attemptOutcome = "acquired"
-	attemptBusy      attemptOutcome = "taken"     // TryLock found the lock held
+	attemptBusy      attemptOutcome = "taken"     // the lock was held at TryLock, or at WithMaxWait
 	attemptTimeout   attemptOutcome = "timeout"   // Lock found it held until the deadline
 	attemptCancelled attemptOutcome = "cancelled" // the caller gave up
 	attemptError     attemptOutcome = "error"     // Redis failed or did not reply

@@ -43,29 +43,6 @@ func withOrderLock(
 	}
 }
 
-// withShortWait waits at most a second for the lock. The work may take longer, and is cancelled
-// when ctx is done or the lock is lost.
-func withShortWait(
-	ctx context.Context, locker *lock.Locker, work func(context.Context) error,
-) (err error) {
-	waitCtx, cancelWait := context.WithTimeout(ctx, time.Second)
-	defer cancelWait()
-	held, err := locker.Lock(waitCtx, "order:1", 30*time.Second)
-	if err != nil {
-		return err
-	}
-	defer func() {
-		lostErr := context.Cause(held.Context()) // before Unlock, which cancels the context
-		err = errors.Join(err, lostErr, held.Unlock(ctx))
-	}()
-
-	workCtx, cancelWork := context.WithCancelCause(held.Context())
-	defer cancelWork(nil)
-	stop := context.AfterFunc(ctx, func() { cancelWork(context.Cause(ctx)) })
-	defer stop()
-	return work(workCtx)
-}
-
 // logged adds logging to a critical section: locker.Do(ctx, name, ttl, logged(work)).
 func logged(work func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {

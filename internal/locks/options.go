@@ -8,6 +8,7 @@ type Options struct {
 	Backoff        *Backoff
 	Holder         string
 	Patience       time.Duration
+	MaxWait        *time.Duration
 	RenewEvery     time.Duration
 	RequestTimeout time.Duration
 	MaxHold        time.Duration
@@ -22,6 +23,7 @@ type optionFuncs[O any] struct {
 	backoff        func(minDelay, maxDelay time.Duration) O
 	holder         func(string) O
 	patience       func(time.Duration) O
+	maxWait        func(time.Duration) O
 	renewEvery     func(time.Duration) O
 	requestTimeout func(time.Duration) O
 	maxHold        func(time.Duration) O
@@ -38,6 +40,9 @@ func (f optionFuncs[O]) convert(o Options) []O {
 	}
 	if f.patience != nil && o.Patience != 0 {
 		opts = append(opts, f.patience(o.Patience))
+	}
+	if f.maxWait != nil && o.MaxWait != nil {
+		opts = append(opts, f.maxWait(*o.MaxWait))
 	}
 	if f.renewEvery != nil && o.RenewEvery != 0 {
 		opts = append(opts, f.renewEvery(o.RenewEvery))
