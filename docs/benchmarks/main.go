@@ -85,10 +85,6 @@ func run(only string, quick bool, profile string) error {
 	if err != nil {
 		return err
 	}
-	verdicts := targetTable(tables)
-	if len(verdicts.rows) > 0 {
-		fmt.Printf("\ntargets\n\n%s", verdicts)
-	}
 	if only != "" {
 		return nil
 	}
@@ -99,7 +95,6 @@ func run(only string, quick bool, profile string) error {
 	}
 
 	tables["machine"] = machine
-	tables["targets"] = verdicts
 	tables["headline"] = headline
 	return updatePages(tables, "README.md", "../../README.md")
 }

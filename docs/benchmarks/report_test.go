@@ -19,27 +19,6 @@ func TestStatistics(t *testing.T) {
 	assert.Equal(t, 4.5, medianRatio([]float64{6, 9, 10}, []float64{3, 2, 1}))
 }
 
-func TestTargetVerdicts(t *testing.T) {
-	latency := newTable(colLock, colVsRaw)
-	latency.addRow("03", 1.15)
-	latency.addRow("04", 1.151)
-	latency.addRow("05", 0.9)
-	throughput := newTable(colLock, colVsRaw)
-	throughput.addRow("04", 0.6)
-	throughput.addRow("redsync", 0.5)
-
-	const want = `| measure                                    | result | target | verdict    |
-| ------------------------------------------ | -----: | ------ | ---------- |
-| 03: cycle at 0.5 ms, × raw                 |  1.150 | ≤ 1.15 | met        |
-| 04: cycle at 0.5 ms, × raw                 |  1.151 | ≤ 1.15 | **missed** |
-| 05: cycle at 0.5 ms, × raw                 |  0.900 | ≤ 1.15 | met        |
-| fair: cycle at 0.5 ms, × raw               |    NaN | ≤ 1.15 | **missed** |
-| 04: throughput on distinct keys, × redsync |  1.200 | ≥ 1    | met        |
-`
-	got := targetTable(results{"latency": latency, "throughput": throughput})
-	assert.Equal(t, want, got.String())
-}
-
 func TestFillBlocksReplacesOnlyMeasuredBlocks(t *testing.T) {
 	const (
 		before = "Before.\n\n<!-- bench:one -->\n"
@@ -50,7 +29,7 @@ func TestFillBlocksReplacesOnlyMeasuredBlocks(t *testing.T) {
 }
 
 func TestPageHasABlockForEveryTable(t *testing.T) {
-	want := []string{"machine", "targets", "headline"}
+	want := []string{"machine", "headline"}
 	for _, b := range benchmarks {
 		want = append(want, b.name)
 	}
