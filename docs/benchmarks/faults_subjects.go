@@ -52,21 +52,21 @@ func (l lease) awaitLoss() bool {
 var subjects = slices.Concat(chapterSubjects, librarySubjects)
 
 var chapterSubjects = []subject{
-	{name: "03", open: func(env *faultEnv) acquireLeaseFunc {
+	{name: "03 production", open: func(env *faultEnv) acquireLeaseFunc {
 		return openChapter(saferelease.New(env.pools[0]))
 	}},
-	{name: "04", open: func(env *faultEnv) acquireLeaseFunc {
+	{name: "04 production", open: func(env *faultEnv) acquireLeaseFunc {
 		return openChapter(watchdog.New(env.pools[0]))
 	}},
-	{name: "05", open: func(env *faultEnv) acquireLeaseFunc {
+	{name: "05 production", open: func(env *faultEnv) acquireLeaseFunc {
 		return openChapter(reentrant.New(env.pools[0]))
 	}},
-	{name: "06", quorum: true, open: func(env *faultEnv) acquireLeaseFunc {
+	{name: "06 production", quorum: true, open: func(env *faultEnv) acquireLeaseFunc {
 		l, err := redlock.New(env.pools)
 		must(env.t, err)
 		return openChapter(l)
 	}},
-	{name: "07", quorum: true, open: func(env *faultEnv) acquireLeaseFunc {
+	{name: "07 production", quorum: true, open: func(env *faultEnv) acquireLeaseFunc {
 		l, err := failover.New(env.pools)
 		must(env.t, err)
 		return openChapter(l)

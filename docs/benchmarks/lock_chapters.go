@@ -54,7 +54,7 @@ func chapterClient[H handle](l locker[H], ttl time.Duration) lockClient {
 }
 
 func lock03(rdb redis.UniversalClient, opts ...saferelease.Option) implementation {
-	return chapterLock("03", saferelease.New(rdb, opts...), defaultTTL)
+	return chapterLock("03 production", saferelease.New(rdb, opts...), defaultTTL)
 }
 
 func lock03ShortBackoff(rdb redis.UniversalClient) implementation {
@@ -63,7 +63,7 @@ func lock03ShortBackoff(rdb redis.UniversalClient) implementation {
 }
 
 func lock04(rdb redis.UniversalClient, ttl time.Duration) implementation {
-	return chapterLock("04", watchdog.New(rdb), ttl)
+	return chapterLock("04 production", watchdog.New(rdb), ttl)
 }
 
 // fairLock gives each client its own Locker and pool, and therefore its own subscription.
@@ -75,17 +75,17 @@ func fairLock(t redistest.T, addr string) implementation {
 }
 
 func lock05(rdb redis.UniversalClient, ttl time.Duration) implementation {
-	return chapterLock("05", reentrant.New(rdb), ttl)
+	return chapterLock("05 production", reentrant.New(rdb), ttl)
 }
 
 func lock06(t redistest.T, nodes []redis.UniversalClient, ttl time.Duration) implementation {
 	l, err := redlock.New(nodes, redlock.WithRequestTimeout(requestTimeout(len(nodes))))
 	must(t, err)
-	return chapterLock("06", l, ttl)
+	return chapterLock("06 production", l, ttl)
 }
 
 func lock07(t redistest.T, nodes []redis.UniversalClient) implementation {
 	l, err := failover.New(nodes, failover.WithRequestTimeout(requestTimeout(len(nodes))))
 	must(t, err)
-	return chapterLock("07", l, defaultTTL)
+	return chapterLock("07 production", l, defaultTTL)
 }
