@@ -28,6 +28,7 @@ func contended(t redistest.T, w workload) *table {
 	locks := []implementation{
 		lock03(rdb),
 		lock03ShortBackoff(rdb),
+		small04(rdb),
 		lock04(rdb, defaultTTL),
 		fairLock(t, addr),
 		withSharedClient(fairLock(t, addr)),
@@ -138,19 +139,21 @@ func compete(ctx context.Context, c lockClient, key string, section *criticalSec
 	var stats workerStats
 	for ctx.Err() == nil {
 		start := time.Now()
-		release, err := c.lock(ctx, key)
-		stats.waits = append(stats.waits, millis(time.Since(start)))
-		if err != nil {
+		entered := false
+		err := c.do(ctx, key, func(context.Context) error {
+			entered = true
+			stats.waits = append(stats.waits, millis(time.Since(start)))
 			if ctx.Err() == nil {
-				stats.failed++
+				stats.acquired++
+				section.run()
 			}
-			continue
+			return nil
+		})
+		if !entered {
+			stats.waits = append(stats.waits, millis(time.Since(start)))
 		}
-		if ctx.Err() == nil {
-			stats.acquired++
-			section.run()
-		}
-		if err := release(context.Background()); err != nil {
+		roundEnded := !entered && ctx.Err() != nil
+		if err != nil && !roundEnded {
 			stats.failed++
 		}
 	}

@@ -61,6 +61,7 @@ func (c condition) measure(t redistest.T, nodes servers, load batchLoad, out *ta
 	raw := &quorumStats{lock: rawLock(c.pools[len(c.pools)-1], callDirectly)}
 	stats := []*quorumStats{
 		raw,
+		{lock: small06(c.pools)},
 		{lock: lock06(t, c.pools, defaultTTL)},
 		{lock: lock07(t, c.pools)},
 		{lock: redsyncLock(c.pools, waitForAll)},
@@ -108,7 +109,7 @@ func (s *quorumStats) runBatch(maxCycles int) {
 	start := time.Now()
 	cycles := 0
 	for cycles < maxCycles && time.Since(start) < maxBatchTime {
-		if err := cycle(c.lock, numberedKey("order", cycles)); err != nil {
+		if err := cycle(c.do, numberedKey("order", cycles)); err != nil {
 			s.failed++
 		}
 		cycles++

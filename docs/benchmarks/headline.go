@@ -7,7 +7,8 @@ func headlineTable(tables results) *table {
 		column{title: "throughput, distinct keys", format: "%.0f/s"},
 		column{title: "p99 wait, one hot key", format: "%.0f ms"})
 	for _, name := range []string{
-		"03 production", "04 production", "fair", "redsync", "bsm/redislock", "rueidislock",
+		"03 production", "04 lock.go", "04 production", "fair",
+		"redsync", "bsm/redislock", "rueidislock",
 	} {
 		out.addRow(name,
 			tables["latency"].value(name, colCycle),

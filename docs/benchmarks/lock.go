@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -37,23 +38,43 @@ type implementation struct {
 
 // lockClient is one process's access to a lock.
 type lockClient struct {
-	tryLock acquireFunc // makes one attempt
-	lock    acquireFunc // waits for the lock
+	tryDo doFunc      // for a lock that is expected to be free
+	do    doFunc      // waits for the lock
+	lock  acquireFunc // waits, and returns with the lock held; a lock.go has no such call
 }
 
 type (
+	// doFunc acquires a lock, runs work and releases the lock.
+	doFunc      func(ctx context.Context, key string, work func(context.Context) error) error
 	acquireFunc func(ctx context.Context, key string) (releaseFunc, error)
 	releaseFunc func(ctx context.Context) error
 )
 
-// cycle acquires a lock and releases it immediately.
-func cycle(acquire acquireFunc, key string) error {
-	ctx := context.Background()
+// acquirer is a lock with separate calls to acquire and to release.
+type acquirer struct {
+	tryLock acquireFunc // makes one attempt
+	lock    acquireFunc // waits for the lock
+}
+
+func (a acquirer) client() lockClient {
+	return lockClient{tryDo: a.tryLock.do, do: a.lock.do, lock: a.lock}
+}
+
+// do is a doFunc. It releases the lock even if ctx has been cancelled.
+func (acquire acquireFunc) do(
+	ctx context.Context, key string, work func(context.Context) error,
+) error {
 	release, err := acquire(ctx, key)
 	if err != nil {
 		return err
 	}
-	return release(ctx)
+	workErr := work(ctx)
+	return errors.Join(workErr, release(context.Background()))
+}
+
+// cycle acquires a lock and releases it immediately.
+func cycle(do doFunc, key string) error {
+	return do(context.Background(), key, func(context.Context) error { return nil })
 }
 
 // lockWithOneClient returns a lock whose workers all share c.
@@ -78,10 +99,13 @@ func singleNodeLocks(t redistest.T, net network, addr string) []implementation {
 	return []implementation{
 		rawLock(rdb, callDirectly),
 		rawLock(rdb, callInGoroutine).variant("in goroutines"),
+		small03(rdb),
 		lock03(rdb),
+		small04(rdb),
 		lock04(rdb, defaultTTL),
 		chapterLock("fair", fair.New(rdb), defaultTTL),
 		lock05(rdb, defaultTTL),
+		small06(nodes).variant("one node"),
 		lock06(t, nodes, defaultTTL).variant("one node"),
 		lock07(t, nodes).variant("one node"),
 		redsyncLock(nodes, waitForAll),
@@ -95,7 +119,7 @@ func warmClients(t redistest.T, locks []implementation) []lockClient {
 	clients := make([]lockClient, len(locks))
 	for i, l := range locks {
 		clients[i] = l.newClient()
-		must(t, cycle(clients[i].tryLock, "warm-up"))
+		must(t, cycle(clients[i].tryDo, "warm-up"))
 	}
 	return clients
 }
@@ -104,7 +128,7 @@ func warmClients(t redistest.T, locks []implementation) []lockClient {
 func cycleMillis(t redistest.T, c lockClient, n int) float64 {
 	start := time.Now()
 	for range n {
-		must(t, cycle(c.tryLock, "order:1"))
+		must(t, cycle(c.tryDo, "order:1"))
 	}
 	return millis(time.Since(start)) / float64(n)
 }

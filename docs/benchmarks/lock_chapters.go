@@ -15,12 +15,12 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-// handle is any chapter's *Lock.
+// handle is any production package's *Lock.
 type handle interface {
 	Unlock(context.Context) error
 }
 
-// locker is any chapter's *Locker.
+// locker is any production package's *Locker.
 type locker[H handle] interface {
 	TryLock(ctx context.Context, key string, ttl time.Duration) (H, error)
 	Lock(ctx context.Context, key string, ttl time.Duration) (H, error)
@@ -29,13 +29,13 @@ type locker[H handle] interface {
 // evalOnly lists the commands that the chapters' locks send.
 var evalOnly = []string{"eval"}
 
-// chapterLock adapts a chapter's Locker to the benchmarks. All workers share it.
+// chapterLock adapts a production Locker to the benchmarks. All workers share it.
 func chapterLock[H handle](name string, l locker[H], ttl time.Duration) implementation {
 	return lockWithOneClient(name, chapterClient(l, ttl), evalOnly)
 }
 
 func chapterClient[H handle](l locker[H], ttl time.Duration) lockClient {
-	return lockClient{
+	return acquirer{
 		tryLock: func(ctx context.Context, key string) (releaseFunc, error) {
 			held, err := l.TryLock(ctx, key, ttl)
 			if err != nil {
@@ -50,7 +50,7 @@ func chapterClient[H handle](l locker[H], ttl time.Duration) lockClient {
 			}
 			return held.Unlock, nil
 		},
-	}
+	}.client()
 }
 
 func lock03(rdb redis.UniversalClient, opts ...saferelease.Option) implementation {

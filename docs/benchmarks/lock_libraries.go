@@ -33,7 +33,7 @@ type redsyncMode int
 
 const (
 	waitForAll redsyncMode = iota // after every node has replied; the default
-	failFast                      // after a quorum has replied, like chapters 06 and 07
+	failFast                      // after a quorum has replied, like production 06 and 07
 )
 
 func newRedsync(nodes []redis.UniversalClient) *redsync.Redsync {
@@ -68,7 +68,7 @@ func redsyncLock(nodes []redis.UniversalClient, mode redsyncMode) implementation
 			return err
 		}
 	}
-	l := lockWithOneClient("redsync", lockClient{
+	l := lockWithOneClient("redsync", acquirer{
 		tryLock: func(ctx context.Context, key string) (releaseFunc, error) {
 			m := rs.NewMutex(key, opts...)
 			return releaser(m), m.TryLockContext(ctx)
@@ -77,7 +77,7 @@ func redsyncLock(nodes []redis.UniversalClient, mode redsyncMode) implementation
 			m := rs.NewMutex(key, opts...)
 			return releaser(m), m.LockContext(ctx)
 		},
-	}, []string{"set", "evalsha", "eval"})
+	}.client(), []string{"set", "evalsha", "eval"})
 	if mode == failFast {
 		return l.variant("fail-fast")
 	}
@@ -86,7 +86,7 @@ func redsyncLock(nodes []redis.UniversalClient, mode redsyncMode) implementation
 
 func bsmLock(rdb redis.UniversalClient) implementation {
 	locker := bsm.New(rdb)
-	return lockWithOneClient("bsm/redislock", lockClient{
+	return lockWithOneClient("bsm/redislock", acquirer{
 		tryLock: func(ctx context.Context, key string) (releaseFunc, error) {
 			held, err := locker.Obtain(ctx, key, defaultTTL, nil)
 			return held.Release, err
@@ -96,7 +96,7 @@ func bsmLock(rdb redis.UniversalClient) implementation {
 			held, err := locker.Obtain(ctx, key, defaultTTL, opts)
 			return held.Release, err
 		},
-	}, []string{"evalsha", "eval"})
+	}.client(), []string{"evalsha", "eval"})
 }
 
 // bsmBackoff adapts backoffDelay to bsm.RetryStrategy.
@@ -140,7 +140,7 @@ func rueidisLock(t redistest.T, n network, addr string, ttl time.Duration) imple
 }
 
 func rueidisClient(locker rueidislock.Locker) lockClient {
-	return lockClient{
+	return acquirer{
 		tryLock: func(ctx context.Context, key string) (releaseFunc, error) {
 			_, unlock, err := locker.TryWithContext(ctx, key)
 			return infallibleRelease(unlock), err
@@ -161,7 +161,7 @@ func rueidisClient(locker rueidislock.Locker) lockClient {
 				cancel()
 			}), nil
 		},
-	}
+	}.client()
 }
 
 // infallibleRelease adapts rueidislock's release, which takes no context and returns no error.

@@ -30,13 +30,13 @@ func rawLock(rdb redis.UniversalClient, run func(func() error) error) implementa
 		return release, err
 	}
 	commands := []string{"set", "evalsha", "eval"}
-	return lockWithOneClient("raw", lockClient{tryLock: acquire, lock: acquire}, commands)
+	return lockWithOneClient("raw", acquirer{tryLock: acquire, lock: acquire}.client(), commands)
 }
 
 func callDirectly(request func() error) error { return request() }
 
-// callInGoroutine measures the handoff to a goroutine, which the chapters' locks pay so that a call
-// can be cancelled while go-redis is blocked.
+// callInGoroutine measures the handoff to a goroutine, which the production locks pay so that a
+// call can be cancelled while go-redis is blocked.
 func callInGoroutine(request func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- request() }()

@@ -19,8 +19,8 @@ func TestRequestCountMatchesMonitor(t *testing.T) {
 	for i, c := range warmClients(t, locks) {
 		before := nodes.requests(t, locks[i])
 		sent := monitorRequests(t, nodes[0], func() {
-			require.NoError(t, cycle(c.tryLock, "order:1"))
-			require.NoError(t, cycle(c.lock, "order:2"))
+			require.NoError(t, cycle(c.tryDo, "order:1"))
+			require.NoError(t, cycle(c.do, "order:2"))
 		})
 		assert.Len(t, sent, int(nodes.requests(t, locks[i])-before), locks[i].name)
 	}

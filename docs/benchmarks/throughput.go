@@ -62,7 +62,7 @@ func saturate(c lockClient, workers int, d time.Duration) (completed, failed int
 		key := numberedKey("order", worker)
 		wg.Go(func() {
 			for {
-				if err := cycle(c.tryLock, key); err != nil {
+				if err := cycle(c.tryDo, key); err != nil {
 					failures.Add(1)
 				} else {
 					successes.Add(1)
