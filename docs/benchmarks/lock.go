@@ -96,6 +96,8 @@ func (l implementation) variant(qualifier string) implementation {
 func singleNodeLocks(t redistest.T, net network, addr string) []implementation {
 	rdb := net.connect(t, addr)
 	nodes := []redis.UniversalClient{rdb}
+	pipelined, err := rdb.AutoPipeline() // stops when rdb is closed
+	must(t, err)
 	return []implementation{
 		rawLock(rdb, callDirectly),
 		rawLock(rdb, callInGoroutine).variant("in goroutines"),
@@ -103,6 +105,7 @@ func singleNodeLocks(t redistest.T, net network, addr string) []implementation {
 		lock03(rdb),
 		small04(rdb),
 		lock04(rdb, defaultTTL),
+		lock04(pipelined, defaultTTL).variant("auto-pipelining"),
 		chapterLock("fair", fair.New(rdb), defaultTTL),
 		lock05(rdb, defaultTTL),
 		small06(nodes).variant("one node"),
@@ -110,6 +113,7 @@ func singleNodeLocks(t redistest.T, net network, addr string) []implementation {
 		lock07(t, nodes).variant("one node"),
 		redsyncLock(nodes, waitForAll),
 		bsmLock(rdb),
+		bsmLock(pipelined).variant("auto-pipelining"),
 		rueidisLock(t, net, addr, defaultTTL),
 	}
 }

@@ -48,7 +48,7 @@ func roundTripMillis(t redistest.T, rdb redis.UniversalClient, pings int) float6
 	return median(samples)
 }
 
-func (n network) connect(t redistest.T, addr string) redis.UniversalClient {
+func (n network) connect(t redistest.T, addr string) *redis.Client {
 	rdb := redis.NewClient(&redis.Options{
 		Addr:                  addr,
 		Dialer:                n.dial,
