@@ -49,6 +49,9 @@ func Run(r *repo.Repo, opts Options, out io.Writer) error {
 	if len(p.existing) > 0 && !opts.Force {
 		return p.needsForceError()
 	}
+	if p.changesKeys {
+		defer fmt.Fprint(out, keyWarning) // last, where it is seen, and even after a failure
+	}
 	if err := p.apply(); err != nil {
 		return err
 	}

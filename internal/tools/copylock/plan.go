@@ -27,6 +27,8 @@ type plan struct {
 	obsolete  []string // those of existing that belong to an earlier copy and have no successor
 	toBackUp  []string // those of existing that the user wrote or edited
 	backupDir string   // relative to dest
+
+	changesKeys bool // the previous copy does not use the default Redis keys, and the new one does
 }
 
 func newPlan(dest destination, b *bundle) (*plan, error) {
@@ -58,6 +60,7 @@ func newPlan(dest destination, b *bundle) (*plan, error) {
 			return nil, err
 		}
 	}
+	p.changesKeys = len(p.existing) > 0 && hasCustomKeys(dest.goFiles()) && !hasCustomKeys(b.files)
 	return p, nil
 }
 

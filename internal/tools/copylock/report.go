@@ -17,10 +17,15 @@ func (p *plan) needsForceError() error {
 	message := "Nothing was changed. These files already exist in " + p.dest.path(".") + ":\n" +
 		fileList(p.existing)
 	if len(p.toBackUp) == 0 {
-		return errors.New(message + "All are unmodified copies. Add FORCE=1 to replace them.")
+		message += "All are unmodified copies. Add FORCE=1 to replace them."
+	} else {
+		message += "You wrote or edited:\n" + fileList(p.toBackUp) +
+			"Add FORCE=1 to replace them. Yours will be saved in " + p.backupDir + "."
 	}
-	return errors.New(message + "You wrote or edited:\n" + fileList(p.toBackUp) +
-		"Add FORCE=1 to replace them. Yours will be saved in " + p.backupDir + ".")
+	if p.changesKeys {
+		message += "\n" + strings.TrimSuffix(keyWarning, "\n")
+	}
+	return errors.New(message)
 }
 
 func printChanges(out io.Writer, p *plan) {
