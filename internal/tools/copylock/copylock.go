@@ -1,6 +1,6 @@
 // Package copylock implements make lift. It copies a lock, with its tests and licence, into another
-// Go module, and updates earlier copies. It never discards a file unless that file is exactly what
-// it once wrote.
+// Go module, adds its dependencies to that module's go.mod, and updates earlier copies. It never
+// discards a file unless that file is exactly what it once wrote.
 package copylock
 
 import (
@@ -56,6 +56,12 @@ func Run(r *repo.Repo, opts Options, out io.Writer) error {
 		return err
 	}
 	printChanges(out, p)
+	changes, err := updateGoMod(dest, b.dependencies())
+	if err != nil {
+		return fmt.Errorf("the lock was copied, but go.mod was not updated: %w. "+
+			"Fix that, and repeat the command with FORCE=1", err)
+	}
+	printGoModChanges(out, dest, changes)
 	printNextSteps(out, dest, b)
 	return nil
 }

@@ -84,8 +84,7 @@ func TestFirstCopy(t *testing.T) {
 	assert.NoFileExists(t, f.path("race_test.go"))
 	assert.Equal(t, "MIT License\n", f.read("LICENSE.redislock"))
 	assert.Equal(t, "the user's licence", f.read("LICENSE"))
-	assert.Contains(t, out, "  go get github.com/redis/go-redis/v9@v9.22.0\n")
-	assert.Contains(t, out, "  go test ./internal/lock\n")
+	assert.Contains(t, out, "  go mod tidy\n  go test ./internal/lock\n")
 }
 
 func TestDefaultPackageName(t *testing.T) {
@@ -128,37 +127,6 @@ func TestMonitorRefersToItsNewLocation(t *testing.T) {
 		assert.Contains(t, f.read("monitor/"+name), want)
 	}
 	assert.NoFileExists(t, f.path("monitor/hook_test.go"))
-}
-
-func TestCheckDependencies(t *testing.T) {
-	const requireRedis = "require github.com/redis/go-redis/v9 "
-	get := []string{"go get " + goRedis.get}
-	for _, tc := range []struct {
-		goMod, note string
-		commands    []string
-	}{
-		{"go 1.24", "go-redis: needs v9.19.0 or later", get},
-		{requireRedis + "v9.24.1", "you have v9.24.1", nil},
-		{requireRedis + "v9.5.1 // indirect", "you have v9.5.1", get},
-		{"go 1.21.3", "needs 1.24 or later; your go.mod says 1.21.3", get},
-	} {
-		module := repotest.Dir(t, gosource.Files{"go.mod": "module shop\n" + tc.goMod})
-		dest, err := openDestination(repotest.New(t, nil), module)
-		require.NoError(t, err)
-		notes, commands := checkDependencies(dest, []dependency{goRedis})
-		assert.Contains(t, strings.Join(notes, "\n"), tc.note)
-		assert.Equal(t, tc.commands, commands)
-
-		require.NoError(t, gosource.Files{"vendor/modules.txt": ""}.Write(module))
-		_, commands = checkDependencies(dest, []dependency{goRedis})
-		assert.Equal(t, append(tc.commands, "go mod vendor"), commands)
-	}
-}
-
-func TestOnlyTheMonitorNeedsPrometheus(t *testing.T) {
-	getPrometheus := "go get " + prometheus.get
-	assert.NotContains(t, newFixture(t).mustLift(Options{}), getPrometheus)
-	assert.Contains(t, newFixture(t).mustLift(Options{With: "monitor"}), getPrometheus)
 }
 
 func TestCommitNotesUncommittedChanges(t *testing.T) {

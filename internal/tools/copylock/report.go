@@ -3,8 +3,10 @@ package copylock
 import (
 	"errors"
 	"fmt"
+	"go/version"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"example.com/redislock/internal/term"
@@ -90,19 +92,21 @@ func declaredNames(text string) []string {
 	return names
 }
 
+func printGoModChanges(out io.Writer, dest destination, changes []string) {
+	if len(changes) > 0 {
+		fmt.Fprintf(out, "\nChanged your go.mod:\n  %s\n", strings.Join(changes, "\n  "))
+	}
+	if line := dest.goMod.Go; line != nil && version.Compare("go"+line.Version, "go"+minGo) < 0 {
+		fmt.Fprintf(out, "\nThe copy needs Go %s: go mod tidy will raise your go line from %s.\n",
+			minGo, line.Version)
+	}
+}
+
 func printNextSteps(out io.Writer, dest destination, b *bundle) {
-	needed := []dependency{goRedis, miniredis, testify}
-	if b.withMonitor {
-		needed = append(needed, prometheus)
-	}
-	notes, commands := checkDependencies(dest, needed)
-	fmt.Fprintln(out)
-	for _, note := range notes {
-		fmt.Fprint(out, term.Wrap(note, ""))
-	}
 	fmt.Fprint(out, "\nIn your module, run the lock's tests. They need no Redis:\n\n")
-	for _, command := range commands {
-		fmt.Fprintf(out, "  %s\n", command)
+	fmt.Fprintln(out, "  go mod tidy")
+	if _, err := os.Stat(filepath.Join(dest.moduleRoot, "vendor", "modules.txt")); err == nil {
+		fmt.Fprintln(out, "  go mod vendor")
 	}
 	fmt.Fprintf(out, `  go test ./%[1]s
 
