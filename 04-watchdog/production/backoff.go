@@ -19,7 +19,7 @@ func (o *options) newBackoff() *backoff {
 
 // next returns the next delay. The jitter keeps competing clients from retrying in lockstep.
 func (b *backoff) next() time.Duration {
-	delay := b.current/2 + rand.N(b.current/2+1)
+	delay := b.current/2 + rand.N(b.current/2+1) // #nosec G404 -- jitter is not a secret
 	if b.current > b.maximum/2 {
 		b.current = b.maximum
 	} else {
@@ -35,7 +35,7 @@ func (b *backoff) nextWithin(remaining time.Duration) time.Duration {
 	if remaining <= 0 {
 		return delay
 	}
-	return min(delay, remaining+rand.N(b.initial))
+	return min(delay, remaining+rand.N(b.initial)) // #nosec G404 -- jitter is not a secret
 }
 
 // sleep waits until d has passed or ctx is done, and returns the context's error, if any.

@@ -18,7 +18,7 @@ func (o *options) newBackoff() *backoff {
 
 // next returns the next delay. The jitter keeps competing clients from retrying in lockstep.
 func (b *backoff) next() time.Duration {
-	delay := b.current/2 + rand.N(b.current/2+1)
+	delay := b.current/2 + rand.N(b.current/2+1) // #nosec G404 -- jitter is not a secret
 	if b.current > b.maximum/2 {
 		b.current = b.maximum
 	} else {
