@@ -100,7 +100,7 @@ func readPassword(file string) (string, error) {
 	if file == "" {
 		return os.Getenv("REDIS_PASSWORD"), nil
 	}
-	content, err := os.ReadFile(file)
+	content, err := os.ReadFile(file) // #nosec G304 -- the operator names the file
 	var pathErr *os.PathError
 	if errors.As(err, &pathErr) {
 		err = pathErr.Err // drop the path, which could be the password itself

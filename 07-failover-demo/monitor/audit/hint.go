@@ -51,7 +51,7 @@ func sentinelHint(ctx context.Context, node *redis.Options) string {
 
 // acceptsTLS attempts a handshake. It sends no data, so the certificate need not be verified.
 func acceptsTLS(ctx context.Context, addr string) bool {
-	dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}
+	dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} // #nosec G402 -- no data
 	conn, err := dialer.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return false
