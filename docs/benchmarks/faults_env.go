@@ -2,13 +2,16 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
 )
 
@@ -100,10 +103,16 @@ func (env *faultEnv) timeAcquire(ctx context.Context) string {
 func (env *faultEnv) describeRelease(ctx context.Context, held lease) string {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if err := held.release(ctx); err != nil {
-		return "error" + env.leftoverSuffix(env.nodes)
+	outcome := "error"
+	switch err := held.release(ctx); {
+	case err == nil:
+		outcome = "released"
+	case slices.ContainsFunc(locks.Packages, func(ch locks.Chapter) bool {
+		return errors.Is(err, ch.ErrReleaseUnconfirmed)
+	}):
+		outcome = "unconfirmed"
 	}
-	return "released" + env.leftoverSuffix(env.nodes)
+	return outcome + env.leftoverSuffix(env.nodes)
 }
 
 // leftoverSuffix returns the text to append to an outcome if the lock left a key on the nodes.

@@ -17,7 +17,7 @@ func TestChaptersUnderFaults(t *testing.T) {
 		{fault: "Same, with `ContextTimeoutEnabled`", want: promptly},
 		{fault: "Same, three of five nodes hang", want: promptly},
 		{fault: "Release with a cancelled context", want: "released"},
-		{fault: "Release reply lost", want: "released"},
+		{fault: "Release reply lost", want: "unconfirmed"},
 		{fault: "Release of an expired key, and of a stolen one", want: "distinct errors"},
 		{fault: "`LOADING` for 0.5 s: acquire; release", want: "acquired; released"},
 		{fault: "Release after a planned failover", want: "released"},
