@@ -37,6 +37,8 @@
 //   - After a pause, the lock's own context reports the loss at once, but contexts derived from it
 //     only when a timer has run. A suspend of the machine may stop the monotonic clock, and the
 //     loss is then noticed only when a renewal reaches Redis or the remaining lease has passed.
+//   - A renewal waits for at most a third of the remaining lease. If Redis or an overloaded process
+//     is slower than that, the lock is lost although the key is renewed.
 //   - A lock that is never released is renewed forever, unless [WithMaxHold] is set.
 //   - A failover to a replica that has not received the key loses the lock.
 //   - Goroutines that share an owner do not exclude each other.
@@ -46,6 +48,8 @@
 //     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
 //   - A release that is resent, and no longer finds its token, cannot tell whether the lock had
 //     been lost. Unlock then returns [ErrReleaseUnconfirmed], or [ErrNotHeld] after the deadline.
+//   - A delayed duplicate of an acquire that succeeded adds a token that nothing releases. It
+//     blocks other owners until this one neither holds nor acquires the lock for a whole TTL.
 //
 // Start reading at owner.go and scripts.go.
 package reentrant

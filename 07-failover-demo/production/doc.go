@@ -42,11 +42,17 @@
 //   - After a pause, the lock's own context reports the loss at once, but contexts derived from it
 //     only when a timer has run. A suspend of the machine may stop the monotonic clock, and the
 //     loss is then noticed only when a renewal reaches Redis or the remaining lease has passed.
+//   - A renewal waits for at most a third of the remaining lease. If Redis or an overloaded process
+//     is slower than that, the lock is lost although the key is renewed.
 //   - A lock that is never released is renewed forever, unless [WithMaxHold] is set.
 //   - A node that restarts without its data, or whose clock jumps ahead, can vote twice. Keep a
 //     restarted node out of service for the longest TTL.
 //   - Renewals do not recreate a missing key, so a lock is lost when a majority of the nodes have
-//     each lost or missed it, even at different times.
+//     each lost or missed it, even at different times. Only an outage shorter than a third of the
+//     TTL is certain not to cost a node its key.
+//   - The winner of a contended lock may have a bare majority, and then tolerates no failure of
+//     those nodes for as long as it holds the lock.
+//   - While a node hangs, each acquisition leaves goroutines waiting for it for several seconds.
 //   - The lock is not reentrant: a nested Lock of the same name waits for itself.
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
 //     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback
