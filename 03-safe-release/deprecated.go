@@ -33,6 +33,9 @@ var ErrExpired = production.ErrExpired
 // Deprecated: Use [production.ErrStolen].
 var ErrStolen = production.ErrStolen
 
+// Deprecated: Use [production.ErrReleaseUnconfirmed].
+var ErrReleaseUnconfirmed = production.ErrReleaseUnconfirmed
+
 // Deprecated: Use [production.New].
 func New(rdb redis.UniversalClient, opts ...Option) *Locker { return production.New(rdb, opts...) }
 

@@ -40,6 +40,9 @@ var ErrExpired = production.ErrExpired
 // Deprecated: Use [production.ErrStolen].
 var ErrStolen = production.ErrStolen
 
+// Deprecated: Use [production.ErrReleaseUnconfirmed].
+var ErrReleaseUnconfirmed = production.ErrReleaseUnconfirmed
+
 // Deprecated: Use [production.ErrLockLost].
 var ErrLockLost = production.ErrLockLost
 

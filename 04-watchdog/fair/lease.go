@@ -95,7 +95,13 @@ func (l *lease) acceptGrant(reply any, granted validity) error {
 // every client until it expires. It is the last use of the lease.
 func (l *lease) rollback(ctx context.Context, acquireReq *request) {
 	acquireReq.inFlight.Wait() // the release must not overtake the acquire
-	l.rollbacks.run(ctx, l.release)
+	l.rollbacks.run(ctx, l.releaseAndWait)
+}
+
+// releaseAndWait is like release, but also waits for any abandoned send to give up its connection.
+func (l *lease) releaseAndWait(ctx context.Context) error {
+	defer l.releaseReq.inFlight.Wait()
+	return l.release(ctx)
 }
 
 // renew resets the key's TTL if the key still holds the token.

@@ -59,7 +59,7 @@ func (lock *Lock) Context() context.Context { return lock.ctx }
 
 // Extend resets the lock's TTL to ttl, which later renewals also use. It returns an error that
 // matches [ErrNotHeld] if the lock has been lost or released. It first waits for any renewal that
-// is in progress.
+// is in progress, which without a reply can take a third of the remaining lease.
 //
 // A shorter TTL takes effect as soon as it is sent, because Redis may apply it; a longer one
 // only when Redis confirms it. [Lock.Until] reports the resulting deadline. That may be earlier

@@ -65,7 +65,7 @@ func WithPatience(d time.Duration) Option {
 // work as a deadline on their context would. By default, only that context limits the wait.
 //
 // There is always at least one attempt, so with 0 or less, Do runs its function only if the lock is
-// free. The last attempt starts when d has passed, and is not interrupted. Its error is returned,
+// free. The last attempt starts after at most d, and is not interrupted. Its error is returned,
 // and matches [ErrNotAcquired] if the lock is still busy.
 func WithMaxWait(d time.Duration) Option {
 	return func(l *Locker) { l.opts.maxWait = max(d, 0) }

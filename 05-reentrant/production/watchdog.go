@@ -97,10 +97,10 @@ func renewalDelay(now time.Time, valid validity, interval time.Duration) time.Du
 // scheduledTimeout returns the timeout of a renewal that the watchdog starts by itself.
 func (lock *Lock) scheduledTimeout() time.Duration {
 	valid := lock.ctx.validity()
-	// No caller is waiting, so a slow reply gets up to a third of the remaining lease. Limiting that
-	// to the time since the last success retries early at first, and doubles with each timeout.
-	patient := min(time.Until(valid.deadline())/3, time.Since(valid.start))
-	return max(lock.locker.opts.renewTimeout(valid.ttl), patient)
+	opts := &lock.locker.opts
+	timeout := opts.renewTimeout(valid.ttl)
+	// No caller is waiting, so a slow reply also gets the time that would pass before a retry.
+	return max(timeout, min(timeout+opts.renewInterval(valid.ttl), time.Until(valid.deadline())/3))
 }
 
 // extensionTimeout returns the timeout of a call to Extend. It leaves time for another renewal

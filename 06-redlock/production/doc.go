@@ -24,7 +24,7 @@
 //     context was done beforehand takes up to two seconds.
 //   - Unlock never deletes another client's key, even if commands are delayed, lost or duplicated.
 //   - A crashed holder blocks other clients for at most one TTL.
-//   - A call returns as soon as a quorum is reached or impossible. The remaining nodes finish in
+//   - A call returns as soon as its result is certain. The remaining nodes finish in
 //     the background, so they can lack the key just after TryLock, or have it just after Unlock.
 //     Call [Locker.WaitForReleases] before the process exits.
 //   - A failed attempt is rolled back on every node on which it may have created the key.
@@ -46,6 +46,8 @@
 //     TTL is certain not to cost a node its key.
 //   - The winner of a contended lock may have a bare majority, and then tolerates no failure of
 //     those nodes for as long as it holds the lock.
+//   - After a split vote, an attempt waits at most 500 ms for the remaining nodes. A slower node
+//     cannot outvote a leftover key, which then blocks the lock until it expires.
 //   - While a node hangs, each acquisition leaves goroutines waiting for it for several seconds.
 //   - The lock is not reentrant: a nested Lock of the same name waits for itself.
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the

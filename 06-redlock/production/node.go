@@ -12,6 +12,9 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
+// silenceMemory is how long an unanswered acquire counts against a node if no other follows.
+const silenceMemory = 5 * time.Second
+
 // A node is one of a Locker's independent Redis servers.
 type node struct {
 	rdb       redis.UniversalClient
@@ -20,6 +23,7 @@ type node struct {
 	mu          sync.Mutex
 	releases    map[string][]chan struct{} // those in progress, by key; each is closed when it ends
 	silentSince time.Time                  // when the first acquire after the last reply was sent
+	lastAcquire time.Time                  // when the latest one was sent
 }
 
 func newNode(rdb redis.UniversalClient) *node {
@@ -34,9 +38,10 @@ func newNode(rdb redis.UniversalClient) *node {
 func (n *node) recordAcquire() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.silentSince.IsZero() {
+	if n.silentSince.IsZero() || time.Since(n.lastAcquire) > silenceMemory {
 		n.silentSince = time.Now()
 	}
+	n.lastAcquire = time.Now()
 }
 
 // recordReply notes that the node has replied to an acquire.

@@ -75,7 +75,7 @@ func (e *Errors) classifyUnlock(err error) unlockOutcome {
 		return unlockStolen
 	case errors.Is(err, e.NotHeld):
 		return unlockNotHeld
-	case strings.HasPrefix(err.Error(), unconfirmedMessage):
+	case strings.Contains(err.Error(), unconfirmedMessage):
 		return unlockUnconfirmed
 	default:
 		return unlockUnknown

@@ -102,7 +102,7 @@ func (n *nodeLease) release(ctx context.Context, deadline time.Time) error {
 	if n.acquireErr != nil {
 		return errNotGranted
 	}
-	if n.lease.releaseReq.sentAt.IsZero() {
+	if neverSent := n.lease.releaseReq.sentAt.IsZero(); neverSent {
 		// A slow acquire may have used up the caller's time, but the key must still go.
 		deadline = time.Now().Add(unlockTimeout)
 	}
@@ -111,10 +111,11 @@ func (n *nodeLease) release(ctx context.Context, deadline time.Time) error {
 	return n.lease.release(ctx)
 }
 
-// rollback releases the key if the node has granted it. A failed acquire rolls itself back.
+// rollback releases the key if the node has granted it; a failed acquire rolls itself back. Any
+// retries are not a pending release, so that later acquires do not wait for them.
 func (n *nodeLease) rollback(ctx context.Context) {
-	if n.acquireErr == nil {
-		n.lease.rollbacks.run(ctx, n.lease.release)
+	if isRetryable(n.release(ctx, time.Now().Add(unlockTimeout))) {
+		go n.lease.rollbacks.run(ctx, n.lease.releaseAndWait)
 	}
 }
 

@@ -44,6 +44,10 @@ func (t tally) outcome(votes int) outcome {
 	}
 }
 
+func (t tally) isQuorum(votes int) bool {
+	return t.outcome(votes) == quorumReached
+}
+
 // decided reports whether the operation has succeeded or failed. A release that can no longer
 // succeed stays open for as long as it may still end as unconfirmed.
 func (t tally) decided() bool {
@@ -84,10 +88,10 @@ func (t tally) count(target error) int {
 // acquireResult returns the overall result of an acquire. A failure counts as contention only if a
 // quorum has replied: during an outage, a busy node may hold just another client's failed attempt.
 func (t tally) acquireResult() error {
-	if t.outcome(t.succeeded()) == quorumReached {
+	if t.isQuorum(t.succeeded()) {
 		return nil
 	}
-	if t.outcome(t.replied()) != quorumReached {
+	if !t.isQuorum(t.replied()) {
 		return t.nodeErrors()
 	}
 	return fmt.Errorf("%w: %w", heldError{remaining: t.timeUntilFree()}, t.nodeErrors())
@@ -114,9 +118,9 @@ func (t tally) timeUntilFree() time.Duration {
 // if the nodes that may still have the key cannot form a quorum.
 func (t tally) renewOrReleaseResult() error {
 	switch {
-	case t.outcome(t.succeeded()) == quorumReached:
+	case t.isQuorum(t.succeeded()):
 		return nil
-	case t.outcome(t.released()) == quorumReached:
+	case t.isQuorum(t.released()):
 		return ErrReleaseUnconfirmed
 	case len(t)-t.count(ErrNotHeld) < quorumSize(len(t)):
 		return t.lossError()

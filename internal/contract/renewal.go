@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -86,6 +87,28 @@ var renewalCases = []testCase{
 			acquire.Deliver()
 			t.advanceTo(3 * time.Second)
 			assert.Zero(t, t.server.TTL(redisKey), "the key was left behind")
+		},
+	},
+	{
+		name: "A2_queued_rollbacks_occupy_one_connection",
+		description: "While Redis hangs, the rollbacks that are still being retried send one " +
+			"command at a time, so that they do not exhaust the pool.",
+		run: func(t *fixture) {
+			a := t.newClient("A", poolSize(100))
+			var inFlight atomic.Int32
+			a.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+				inFlight.Add(1)
+				defer inFlight.Add(-1)
+				return next(ctx, cmd)
+			})
+			t.server.Hang()
+			for range 10 {
+				go a.TryLock(ctx, key, ttl)
+				t.advance(100 * time.Millisecond)
+			}
+			for t.advanceTo(20 * time.Second); t.now() < time.Minute; t.advance(time.Second) {
+				require.LessOrEqual(t, inFlight.Load(), int32(1), "at %v", t.now())
+			}
 		},
 	},
 	{
@@ -265,6 +288,22 @@ var renewalCases = []testCase{
 			a.DeliverLate(resp.Extends) // never delivered
 			t.advanceTo(17 * time.Second)
 			assert.Len(t, t.renewalTimes(), 1)
+		},
+	},
+	{
+		name: "W2_frequent_renewals_skip_dead_connections_quickly",
+		description: "With a short interval, a renewal without a reply costs only that interval " +
+			"and the request timeout, however many have failed before.",
+		skip: usesQuorum,
+		run: func(t *fixture) {
+			a := t.newClient("A", contextTimeouts).withOptions(locks.Options{RenewEvery: time.Second})
+			lock := a.mustAcquire(key)
+			for range 10 {
+				a.DeliverLate(resp.Extends) // never delivered
+			}
+			t.advanceTo(22 * time.Second)
+			assert.Len(t, t.renewalTimes(), 1)
+			assert.NoError(t, lock.cause())
 		},
 	},
 	{

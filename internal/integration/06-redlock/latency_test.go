@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	redlock "example.com/redislock/06-redlock/production"
+	"example.com/redislock/internal/resp"
 )
 
 // Acquire, renew, extend and release all return as soon as a quorum has replied.
@@ -122,6 +123,37 @@ func TestSplitVoteWaitsForADistantNode(t *testing.T) {
 		for range 5 {
 			require.NoError(f, f.mustAcquire(client).Unlock(ctx))
 		}
+	})
+}
+
+// An outage long ago does not make N3 count as a node that has stopped replying.
+func TestSplitVoteForgetsAnOldOutage(t *testing.T) {
+	withNodes(t, 3, func(f *fixture) {
+		client := f.newClient("A")
+		client.links[2].Redis().AddHook(delayScript("acquire", 200*time.Millisecond))
+		f.nodes[2].Crash()
+		require.NoError(f, f.mustAcquire(client).Unlock(ctx))
+		f.AdvanceTo(5 * time.Second)
+		f.nodes[2].Restart()
+
+		f.AdvanceTo(time.Minute)
+		f.nodes[0].Set(redisKey, otherToken, ttl)
+		f.mustAcquire(client)
+	})
+}
+
+// N3 grants a failed attempt, and rejects the rollback. Later attempts do not wait for its retries.
+func TestQueuedRollbackDoesNotBlockItsNode(t *testing.T) {
+	withNodes(t, 3, func(f *fixture) {
+		client := f.newClient("A", redlock.WithBackoff(time.Minute, time.Minute))
+		f.nodes[0].Set(redisKey, otherToken, ttl)
+		f.nodes[1].Set(redisKey, otherToken, time.Second)
+		client.links[2].LoseRequest(resp.Releases, 8)
+		_, err := client.TryLock(ctx, "order:1", time.Second)
+		require.ErrorIs(f, err, redlock.ErrNotAcquired)
+
+		f.AdvanceTo(5 * time.Second)
+		f.mustAcquire(client)
 	})
 }
 
