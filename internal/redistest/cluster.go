@@ -16,9 +16,14 @@ type Cluster struct {
 	Target  *Server // serves the last slot, and receives migrated slots
 }
 
-// StartCluster starts a cluster and waits until all nodes agree on its layout. The args are as
-// for [Start].
-func StartCluster(t T, args ...string) *Cluster {
+// StartCluster starts a cluster and waits until all nodes agree on its layout.
+func StartCluster(t T) *Cluster {
+	t.Helper()
+	return Config{}.StartCluster(t)
+}
+
+// StartCluster is like the function [StartCluster].
+func (c Config) StartCluster(t T) *Cluster {
 	t.Helper()
 	var nodes []*Server
 	for i := range 3 {
@@ -26,29 +31,29 @@ func StartCluster(t T, args ...string) *Cluster {
 		if err != nil {
 			t.Fatalf("redistest: %v", err)
 		}
-		node := Start(t, append([]string{
+		node := c.with(
 			"--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(busPort),
 			"--cluster-node-timeout", "60000", // no automatic failover on a busy machine
-		}, args...)...)
+		).Start(t)
 		node.do("CLUSTER", "SET-CONFIG-EPOCH", i+1) // distinct, to avoid an epoch collision
 		for _, earlier := range nodes {
 			earlier.do("CLUSTER", "MEET", "127.0.0.1", node.port, busPort)
 		}
 		nodes = append(nodes, node)
 	}
-	c := &Cluster{Primary: nodes[0], Replica: nodes[1], Target: nodes[2]}
-	c.Primary.do("CLUSTER", "ADDSLOTSRANGE", 0, lastSlot-1)
-	c.Target.do("CLUSTER", "ADDSLOTS", lastSlot)
+	cluster := &Cluster{Primary: nodes[0], Replica: nodes[1], Target: nodes[2]}
+	cluster.Primary.do("CLUSTER", "ADDSLOTSRANGE", 0, lastSlot-1)
+	cluster.Target.do("CLUSTER", "ADDSLOTS", lastSlot)
 
-	primaryID := c.Primary.clusterID()
-	c.Replica.awaitReply(primaryID, "CLUSTER", "NODES")
-	c.Replica.do("CLUSTER", "REPLICATE", primaryID)
+	primaryID := cluster.Primary.clusterID()
+	cluster.Replica.awaitReply(primaryID, "CLUSTER", "NODES")
+	cluster.Replica.do("CLUSTER", "REPLICATE", primaryID)
 	for _, node := range nodes {
 		node.awaitReply("slave "+primaryID, "CLUSTER", "NODES")
 		node.awaitReply("cluster_state:ok", "CLUSTER", "INFO")
 	}
-	c.Primary.awaitReplication(c.Replica)
-	return c
+	cluster.Primary.awaitReplication(cluster.Replica)
+	return cluster
 }
 
 func (s *Server) clusterID() string { return fmt.Sprint(s.do("CLUSTER", "MYID").Val()) }

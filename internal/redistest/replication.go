@@ -2,10 +2,10 @@ package redistest
 
 import "strconv"
 
-// StartReplica starts a replica of s and waits until it receives writes.
+// StartReplica starts a replica of s, with the same args, and waits until it receives writes.
 func (s *Server) StartReplica() *Server {
 	s.t.Helper()
-	replica := Start(s.t, replicaOf(s.port)...)
+	replica := s.config.with(replicaOf(s.port)...).Start(s.t)
 	s.awaitReplication(replica)
 	return replica
 }

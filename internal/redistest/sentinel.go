@@ -22,19 +22,23 @@ const (
 // To lose an acknowledged write deterministically, call CutReplication, write, and call FailOver.
 type Group struct {
 	Primary, Replica *Server
+	Sentinels        []*Server
 
-	t             T
-	sentinels     []*redis.SentinelClient
-	sentinelAddrs []string
-	primaryPort   int   // where the replica and the Sentinels reach the primary
-	link          *Link // in front of the primary, in a partitionable group
+	t           T
+	primaryPort int   // where the replica and the Sentinels reach the primary
+	link        *Link // in front of the primary, in a partitionable group
 }
 
-// StartGroup starts a group and waits until it is ready for a failover. The args are the
-// primary's, as for [Start].
-func StartGroup(t T, args ...string) *Group {
+// StartGroup starts a group and waits until it is ready for a failover.
+func StartGroup(t T) *Group {
 	t.Helper()
-	primary := Start(t, args...)
+	return Config{}.StartGroup(t)
+}
+
+// StartGroup is like the function [StartGroup].
+func (c Config) StartGroup(t T) *Group {
+	t.Helper()
+	primary := c.Start(t)
 	g := &Group{t: t, Primary: primary, primaryPort: primary.port}
 	g.start()
 	return g
@@ -52,7 +56,11 @@ func StartPartitionableGroup(t T) *Group {
 
 // Options returns the options of a client that finds the primary through the Sentinels.
 func (g *Group) Options() *redis.FailoverOptions {
-	return &redis.FailoverOptions{MasterName: masterName, SentinelAddrs: g.sentinelAddrs}
+	opts := &redis.FailoverOptions{MasterName: masterName, TLSConfig: g.Primary.config.TLSConfig()}
+	for _, s := range g.Sentinels {
+		opts.SentinelAddrs = append(opts.SentinelAddrs, s.Addr())
+	}
+	return opts
 }
 
 // Client returns a new client with those options. It is closed when the test ends.
@@ -84,10 +92,27 @@ func (g *Group) FailOver() {
 // catch up. SENTINEL FAILOVER would not do, because the old primary keeps accepting writes.
 func (g *Group) PlannedFailover() {
 	g.t.Helper()
+	g.blockWrites()
+	g.FailOver()
+}
+
+// HangPrimaryAndSentinel pauses the primary and the first Sentinel, as if they shared a machine,
+// and waits for the replica's promotion. Like PlannedFailover, it loses no writes.
+func (g *Group) HangPrimaryAndSentinel() {
+	g.t.Helper()
+	g.blockWrites()
+	g.detectFailuresQuickly()
+	g.Sentinels[0].Hang()
+	g.Primary.Hang()
+	g.awaitPromotion(g.Sentinels[1:])
+}
+
+// blockWrites makes the primary hold back writes, and waits until the replica has caught up.
+func (g *Group) blockWrites() {
+	g.t.Helper()
 	const pause = 2 * waitTimeout // outlasts the wait for the replica
 	g.Primary.do("CLIENT", "PAUSE", pause.Milliseconds(), "WRITE")
 	g.Primary.awaitCaughtUp(g.Replica)
-	g.FailOver()
 }
 
 // PartitionPrimary separates the primary from the replica, the Sentinels and clients made by
@@ -101,11 +126,16 @@ func (g *Group) PartitionPrimary() {
 // AwaitPromotion waits until the replica is the primary and a quorum of Sentinels reports that.
 func (g *Group) AwaitPromotion() {
 	g.t.Helper()
+	g.awaitPromotion(g.Sentinels)
+}
+
+func (g *Group) awaitPromotion(sentinels []*Server) {
+	g.t.Helper()
 	g.Replica.awaitReply("role:master", "INFO", "replication")
 	g.Replica.await("the Sentinels announce the new primary", func() (bool, error) {
 		agreeing := 0
-		for _, s := range g.sentinels {
-			hostPort := s.GetMasterAddrByName(context.Background(), masterName).Val()
+		for _, s := range sentinels {
+			hostPort, _ := s.do("SENTINEL", "GET-MASTER-ADDR-BY-NAME", masterName).StringSlice()
 			if len(hostPort) == 2 && hostPort[1] == strconv.Itoa(g.Replica.port) {
 				agreeing++
 			}
@@ -118,38 +148,27 @@ func (g *Group) AwaitPromotion() {
 // machine does not cause an unwanted failover.
 func (g *Group) detectFailuresQuickly() {
 	g.t.Helper()
-	for _, s := range g.sentinels {
-		err := s.Set(context.Background(), masterName, "down-after-milliseconds", "500").Err()
-		if err != nil {
-			g.t.Fatalf("redistest: configure a Sentinel: %v", err)
-		}
+	for _, s := range g.Sentinels {
+		s.do("SENTINEL", "SET", masterName, "down-after-milliseconds", 500)
 	}
 }
 
 // start adds the replica and the Sentinels to the running primary.
 func (g *Group) start() {
 	g.t.Helper()
-	g.Replica = Start(g.t, replicaOf(g.primaryPort)...)
+	g.Replica = g.Primary.config.with(replicaOf(g.primaryPort)...).Start(g.t)
 	g.Primary.awaitReplication(g.Replica)
 	for range sentinelCount {
-		if err := onFreePort(g.startSentinel); err != nil {
-			g.t.Fatalf("redistest: start a Sentinel: %v", err)
-		}
+		g.Sentinels = append(g.Sentinels, g.startSentinel())
 	}
-	for _, s := range g.sentinels {
-		g.Primary.await("the Sentinels know each other and the replica", func() (bool, error) {
-			state, err := s.Master(context.Background(), masterName).Result()
-			knowsPeers := state["num-other-sentinels"] == strconv.Itoa(sentinelCount-1)
-			return knowsPeers && state["num-slaves"] == "1", err
-		})
+	for _, s := range g.Sentinels {
+		s.awaitReply(fmt.Sprintf("slaves=1,sentinels=%d", sentinelCount), "INFO", "sentinel")
 	}
 }
 
-// sentinelConfig returns the configuration file of a Sentinel that listens on port.
-func (g *Group) sentinelConfig(port int) string {
+// sentinelConfig returns the configuration file of a Sentinel.
+func (g *Group) sentinelConfig() string {
 	lines := []string{
-		fmt.Sprintf("port %d", port),
-		"bind 127.0.0.1",
 		fmt.Sprintf("sentinel monitor %s 127.0.0.1 %d %d",
 			masterName, g.primaryPort, sentinelQuorum),
 		// Long, until detectFailuresQuickly shortens it.
@@ -157,30 +176,21 @@ func (g *Group) sentinelConfig(port int) string {
 		// Short, because after a split vote the Sentinels wait twice this long to retry.
 		fmt.Sprintf("sentinel failover-timeout %s 2000", masterName),
 	}
+	lines = append(lines, g.Primary.config.SentinelConfig...)
 	return strings.Join(lines, "\n") + "\n"
 }
 
-func (g *Group) startSentinel(port int) error {
-	dir := g.t.TempDir()
-	file := filepath.Join(dir, "sentinel.conf")
-	if err := os.WriteFile(file, []byte(g.sentinelConfig(port)), 0o600); err != nil {
-		return err
+func (g *Group) startSentinel() *Server {
+	g.t.Helper()
+	s := g.Primary.config.newServer(g.t)
+	s.sentinelFile = filepath.Join(s.dir, "sentinel.conf")
+	if err := os.WriteFile(s.sentinelFile, []byte(g.sentinelConfig()), 0o600); err != nil {
+		g.t.Fatalf("redistest: %v", err)
 	}
-	p, err := launch(g.t, g.Primary.path, dir, []string{file, "--sentinel"})
-	if err != nil {
-		return err
-	}
-	if err := p.awaitOutput("+monitor master"); err != nil {
-		return err
-	}
-	c := redis.NewSentinelClient(&redis.Options{Addr: loopback(port)})
-	g.t.Cleanup(func() { _ = c.Close() })
-	g.sentinels = append(g.sentinels, c)
-	g.sentinelAddrs = append(g.sentinelAddrs, loopback(port))
+	s.startOnFreePort()
 
 	// Speed up discovery. Before Redis 7 this command fails, which only costs time.
-	ctx := context.Background()
-	_ = c.Process(ctx, redis.NewCmd(ctx, "SENTINEL", "DEBUG",
-		"publish-period", 100, "ask-period", 100, "info-period", 500, "tilt-period", 1000))
-	return nil
+	s.Client(g.t).Do(context.Background(), "SENTINEL", "DEBUG",
+		"publish-period", 100, "ask-period", 100, "info-period", 500, "tilt-period", 1000)
+	return s
 }

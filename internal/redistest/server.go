@@ -3,7 +3,7 @@ package redistest
 import (
 	"context"
 	"errors"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,11 +26,12 @@ const (
 type Server struct {
 	*Process // replaced by Restart
 
-	t    T
-	path string
-	dir  string
-	port int
-	args []string
+	t            T
+	path         string
+	dir          string
+	port         int
+	config       Config
+	sentinelFile string // the configuration file, if the server is a Sentinel
 }
 
 // Start runs a server without persistence on a free loopback port, and waits until it is ready.
@@ -41,16 +42,32 @@ type Server struct {
 // If Redis is not installed, the test is skipped, or fails if REDISLOCK_REQUIRE_REDIS=1.
 func Start(t T, args ...string) *Server {
 	t.Helper()
+	return Config{Args: args}.Start(t)
+}
+
+// Start is like the function [Start].
+func (c Config) Start(t T) *Server {
+	t.Helper()
+	s := c.newServer(t)
+	s.startOnFreePort()
+	return s
+}
+
+func (c Config) newServer(t T) *Server {
+	t.Helper()
 	// Cleanups run in reverse order, so the directory is removed after the process has exited.
-	s := &Server{t: t, path: serverProgram(t), dir: t.TempDir(), args: args}
+	return &Server{t: t, path: serverProgram(t), dir: t.TempDir(), config: c}
+}
+
+func (s *Server) startOnFreePort() {
+	s.t.Helper()
 	err := onFreePort(func(port int) error {
 		s.port = port
 		return s.start()
 	})
 	if err != nil {
-		t.Fatalf("redistest: start %s: %v", s.path, err)
+		s.t.Fatalf("redistest: start %s: %v", s.path, err)
 	}
-	return s
 }
 
 // Addr returns the server's host and port, which a Restart does not change.
@@ -58,7 +75,7 @@ func (s *Server) Addr() string { return loopback(s.port) }
 
 // Client returns a new client with default options. It is closed when the test ends.
 func (s *Server) Client(t T) *redis.Client {
-	return newClient(t, &redis.Options{Addr: s.Addr()})
+	return newClient(t, &redis.Options{Addr: s.Addr(), TLSConfig: s.config.TLSConfig()})
 }
 
 func newClient(t T, opts *redis.Options) *redis.Client {
@@ -84,23 +101,37 @@ func (s *Server) Restart() {
 }
 
 func (s *Server) start() error {
-	defaults := []string{
-		"--port", strconv.Itoa(s.port), "--bind", "127.0.0.1", "--dir", s.dir,
+	args, err := s.portArgs()
+	if err != nil {
+		return err
+	}
+	args = append(args, "--bind", "127.0.0.1", "--dir", s.dir)
+	if s.sentinelFile != "" {
+		return s.run(slices.Concat([]string{s.sentinelFile, "--sentinel"}, args), "+monitor master")
+	}
+	args = append(args,
 		"--save", "", "--appendonly", "no",
 		"--repl-diskless-sync-delay", "0", // or a new replica would wait five seconds
-	}
-	p, err := launch(s.t, s.path, s.dir, append(defaults, s.args...))
+	)
+	return s.run(append(args, s.config.Args...), "Ready to accept connections")
+}
+
+// run launches the process and waits until it has printed readyText.
+func (s *Server) run(args []string, readyText string) error {
+	p, err := launch(s.t, s.path, s.dir, args)
 	if err != nil {
 		return err
 	}
 	s.Process = p
-	return p.awaitOutput("Ready to accept connections")
+	return p.awaitOutput(readyText)
 }
 
 // do sends one administrative command and fails the test on an error.
 func (s *Server) do(args ...any) *redis.Cmd {
 	s.t.Helper()
-	c := redis.NewClient(&redis.Options{Addr: s.Addr(), ReadTimeout: waitTimeout})
+	c := redis.NewClient(&redis.Options{
+		Addr: s.Addr(), TLSConfig: s.config.TLSConfig(), ReadTimeout: waitTimeout,
+	})
 	defer c.Close()
 	cmd := c.Do(context.Background(), args...)
 	if err := cmd.Err(); err != nil {

@@ -111,7 +111,7 @@ func TestServerThatDoesNotStart(t *testing.T) {
 	first := Start(t)
 	second := &Server{t: t, path: first.path, dir: t.TempDir(), port: first.port}
 	require.ErrorIs(t, second.start(), errPortInUse)
-	second.args = []string{"--no-such-option", "1"}
+	second.config.Args = []string{"--no-such-option", "1"}
 	require.ErrorContains(t, second.start(), "has exited: exit status 1")
 	require.Contains(t, second.out.String(), "no-such-option")
 }

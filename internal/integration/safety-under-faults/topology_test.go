@@ -67,7 +67,7 @@ func oneAddress(t *testing.T) *topology {
 }
 
 func sentinel(t *testing.T) *topology {
-	group := redistest.StartGroup(t, persistent...)
+	group := redistest.Config{Args: persistent}.StartGroup(t)
 	return &topology{
 		primaries: []*redistest.Server{group.Primary},
 		replica:   group.Replica,
@@ -82,7 +82,7 @@ func sentinel(t *testing.T) *topology {
 }
 
 func cluster(t *testing.T) *topology {
-	c := redistest.StartCluster(t, persistent...)
+	c := redistest.Config{Args: persistent}.StartCluster(t)
 	return &topology{
 		primaries: []*redistest.Server{c.Primary},
 		replica:   c.Replica,

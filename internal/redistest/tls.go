@@ -1,0 +1,79 @@
+package redistest
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"time"
+)
+
+// certificate is a self-signed certificate for 127.0.0.1.
+type certificate struct {
+	pem   []byte // the certificate and its key
+	roots *x509.CertPool
+}
+
+// sharedCertificate is used by all servers of this process, so that they trust each other.
+var sharedCertificate = sync.OnceValue(func() certificate {
+	cert, err := newCertificate()
+	if err != nil {
+		panic(err) // it depends on nothing but the random number generator
+	}
+	return cert
+})
+
+func newCertificate() (certificate, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return certificate{}, err
+	}
+	keyDER, err := x509.MarshalECPrivateKey(key)
+	if err != nil {
+		return certificate{}, err
+	}
+	template := &x509.Certificate{
+		NotBefore:   time.Now().Add(-time.Hour),
+		NotAfter:    time.Now().Add(24 * time.Hour),
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+	}
+	certDER, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
+	if err != nil {
+		return certificate{}, err
+	}
+	certPEM := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certDER})
+	keyPEM := pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: keyDER})
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(certPEM)
+	return certificate{pem: append(certPEM, keyPEM...), roots: roots}, nil
+}
+
+// TLSConfig returns a client's configuration for the servers that c starts, or nil without TLS.
+func (c Config) TLSConfig() *tls.Config {
+	if !c.TLS {
+		return nil
+	}
+	return &tls.Config{RootCAs: sharedCertificate().roots}
+}
+
+// portArgs returns the arguments that make the server listen on its port, with or without TLS.
+func (s *Server) portArgs() ([]string, error) {
+	port := strconv.Itoa(s.port)
+	if !s.config.TLS {
+		return []string{"--port", port}, nil
+	}
+	file := filepath.Join(s.dir, "tls.pem")
+	args := []string{
+		"--port", "0", "--tls-port", port,
+		"--tls-cert-file", file, "--tls-key-file", file, "--tls-ca-cert-file", file,
+		"--tls-auth-clients", "no", "--tls-replication", "yes", "--tls-cluster", "yes",
+	}
+	return args, os.WriteFile(file, sharedCertificate().pem, 0o600)
+}
