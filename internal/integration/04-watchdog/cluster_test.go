@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
+	"example.com/redislock/docs/production"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 )
@@ -17,11 +18,11 @@ import (
 // default go-redis reloads the topology only once a minute, too late for a 30-second lease.
 func TestClusterFailoverNeedsFrequentSlotReloads(t *testing.T) {
 	for name, tt := range map[string]struct {
-		reloadInterval time.Duration
-		wantLost       bool
+		configure func(*redis.ClusterOptions)
+		wantLost  bool
 	}{
-		"default reload":           {wantLost: true},
-		"reload every two seconds": {reloadInterval: 2 * time.Second},
+		"default reload":     {configure: func(*redis.ClusterOptions) {}, wantLost: true},
+		"recommended reload": {configure: production.ConfigureCluster},
 	} {
 		t.Run(name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
@@ -29,8 +30,7 @@ func TestClusterFailoverNeedsFrequentSlotReloads(t *testing.T) {
 				// These addresses only label the simulated nodes and are never dialled.
 				nodes := map[string]*sim.Node{"10.0.0.1:6379": old, "10.0.0.2:6379": promoted}
 				a := w.AddClient("A", old)
-				rdb := redis.NewClusterClient(&redis.ClusterOptions{
-					ClusterStateReloadInterval: tt.reloadInterval,
+				opts := &redis.ClusterOptions{
 					ClusterSlots: func(context.Context) ([]redis.ClusterSlot, error) {
 						primary := "10.0.0.1:6379"
 						if w.Now() >= 15*time.Second {
@@ -42,7 +42,9 @@ func TestClusterFailoverNeedsFrequentSlotReloads(t *testing.T) {
 					NewClient: func(o *redis.Options) *redis.Client {
 						return a.Connect(nodes[o.Addr]).(*redis.Client)
 					},
-				})
+				}
+				tt.configure(opts)
+				rdb := redis.NewClusterClient(opts)
 				defer func() { require.NoError(w, rdb.Close()) }()
 				lock, err := watchdog.New(rdb).TryLock(ctx, "order:1", 30*time.Second)
 				require.NoError(w, err)

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	redlock "example.com/redislock/06-redlock/production"
+	"example.com/redislock/docs/production"
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 )
@@ -65,16 +66,15 @@ func TestAcquireNeedsQuorum(t *testing.T) {
 // By default go-redis dials five times, which delays the error.
 func TestAcquireReportsRefusedConnections(t *testing.T) {
 	for name, tc := range map[string]struct {
-		dialerRetries int
-		wantDelay     time.Duration
+		configure func(*redis.Options)
+		wantDelay time.Duration
 	}{
-		"default dials": {dialerRetries: 0, wantDelay: 400 * time.Millisecond},
-		"one dial":      {dialerRetries: 1, wantDelay: 0},
+		"default dials": {configure: func(*redis.Options) {}, wantDelay: 400 * time.Millisecond},
+		"one dial":      {configure: production.ConfigureRedlockNode, wantDelay: 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withNodes(t, 3, func(f *fixture) {
-				setRetries := func(o *redis.Options) { o.DialerRetries = tc.dialerRetries }
-				locker, err := redlock.New(f.redisClients(setRetries))
+				locker, err := redlock.New(f.redisClients(tc.configure))
 				require.NoError(f, err)
 				f.nodes[1].Crash()
 				f.nodes[2].Crash()

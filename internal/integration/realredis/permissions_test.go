@@ -1,44 +1,101 @@
 package realredis_test
 
 import (
+	"crypto/rand"
 	"fmt"
-	"os"
-	"regexp"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	failover "example.com/redislock/07-failover-demo"
+	guarded "example.com/redislock/07-failover-demo/production"
+	"example.com/redislock/docs/production"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
 )
 
-// The ACL rules in docs/production.md are enough to acquire, wait for, extend and release a lock.
+// The ACL rules in docs/production.md are enough to acquire, wait for, extend and release each
+// lock, with the options DB and ClientName. TestLocksStaySafe covers Cluster and Sentinel.
 func TestDocumentedACLRulesAreSufficient(t *testing.T) {
+	t.Parallel()
 	for _, ch := range locks.Packages {
 		if ch.Number() < "02" {
 			continue // The page has no rules for chapter 01.
 		}
-		rules := documentedRules(t, "locks 02 to 06")
-		if ch.HasFencing {
-			rules = append(rules, documentedRules(t, "lock 07")...)
-		}
-		if ch.HasQueue {
-			rules = append(rules, documentedRules(t, `the \[fair lock\]\S+`)...)
-		}
-		t.Run(ch.Dir, func(t *testing.T) { testPermissions(t, ch, rules) })
+		t.Run(ch.Dir, func(t *testing.T) {
+			var admins []*redis.Client
+			for range ch.Nodes {
+				admins = append(admins, startWithUser(t, documentedRules(ch)))
+			}
+			testPermissions(t, ch, admins)
+			if !ch.HasQueue {
+				testSmallLockPermissions(t, ch.Small(), admins)
+			}
+			for _, admin := range admins {
+				assert.Empty(t, redistest.Denials(t, admin))
+			}
+		})
 	}
 }
 
-func testPermissions(t *testing.T, ch locks.Chapter, rules []string) {
-	var admins []*redis.Client
-	for range ch.Nodes {
-		admin := redistest.Start(t).Client(t)
-		require.NoError(t, admin.ACLSetUser(ctx, "shop", append(rules, "on", ">pw")...).Err())
-		admins = append(admins, admin)
+func TestDocumentedACLRulesAreSufficientForGuard(t *testing.T) {
+	t.Parallel()
+	rdb := restrictedClient(t, startWithUser(t, production.GuardRules))
+
+	guard := guarded.NewGuard(rdb)
+	require.NoError(t, guard.Write(ctx, "stock", "100", 1))
+	_, err := guard.Read(ctx, "stock", 2)
+	require.NoError(t, err)
+
+	_, err = failover.Write(ctx, rdb, "price", "100", 1)
+	require.NoError(t, err)
+	_, err = failover.Read(ctx, rdb, "price", 2)
+	require.NoError(t, err)
+}
+
+// A command without key arguments ignores the key patterns, so +@write would allow FLUSHALL.
+func TestDocumentedACLRulesConfineTheUser(t *testing.T) {
+	t.Parallel()
+	admin := startWithUser(t, strings.Join([]string{
+		production.LockRules, production.ClusterRules, production.FairRules,
+		production.ReentrantRules, production.FencingRules, production.GuardRules,
+	}, " "))
+	for _, command := range [][]any{
+		{"FLUSHALL"}, {"FLUSHDB"}, {"SWAPDB", 0, 1}, {"KEYS", "*"}, {"DEL", "order:1"},
+	} {
+		reply, err := admin.ACLDryRun(ctx, "shop", command...).Result()
+		require.NoError(t, err)
+		assert.Contains(t, reply, "no permissions", command)
 	}
+}
+
+func documentedRules(ch locks.Chapter) string {
+	switch {
+	case ch.HasQueue:
+		return production.LockRules + " " + production.FairRules
+	case ch.WithOwner != nil:
+		return production.LockRules + " " + production.ReentrantRules
+	case ch.HasFencing:
+		return production.LockRules + " " + production.FencingRules
+	default:
+		return production.LockRules
+	}
+}
+
+// startWithUser starts a server that has the user shop, and returns an unrestricted client.
+func startWithUser(t *testing.T, rules string) *redis.Client {
+	admin := redistest.Start(t).Client(t)
+	rules = "on >pw " + rules + " " + production.OptionRules
+	require.NoError(t, admin.ACLSetUser(ctx, "shop", strings.Fields(rules)...).Err())
+	return admin
+}
+
+func testPermissions(t *testing.T, ch locks.Chapter, admins []*redis.Client) {
 	holder, waiter := restrictedLocker(t, ch, admins), restrictedLocker(t, ch, admins)
 
 	first, err := holder.Lock(ctx, "order:1", ttl)
@@ -60,37 +117,33 @@ func testPermissions(t *testing.T, ch locks.Chapter, rules []string) {
 	wg.Wait()
 	require.NoError(t, err)
 	require.NoError(t, second.Unlock(ctx))
+}
 
-	for _, admin := range admins {
-		denials, err := admin.ACLLog(ctx, 100).Result()
-		require.NoError(t, err)
-		for _, denial := range denials {
-			// go-redis sends CLIENT SETINFO on every connection, and ignores the error.
-			require.Equal(t, "client|setinfo", denial.Object)
-		}
-	}
+func testSmallLockPermissions(t *testing.T, ch locks.Chapter, admins []*redis.Client) {
+	locker := restrictedLocker(t, ch, admins)
+	// On a busy machine, a node can time out and keep its key.
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		lock, err := locker.TryLock(ctx, rand.Text(), ttl)
+		require.NoError(c, err)
+		assert.NoError(c, lock.Unlock(ctx))
+	}, waitTimeout, pollInterval)
 }
 
 // restrictedLocker connects to the admins' servers as the user shop.
 func restrictedLocker(t *testing.T, ch locks.Chapter, admins []*redis.Client) locks.Locker {
 	var nodes []redis.UniversalClient
 	for _, admin := range admins {
-		addr := admin.Options().Addr
-		rdb := redis.NewClient(&redis.Options{Addr: addr, Username: "shop", Password: "pw"})
-		t.Cleanup(func() { _ = rdb.Close() })
-		nodes = append(nodes, rdb)
+		nodes = append(nodes, restrictedClient(t, admin))
 	}
 	return ch.New(locks.Options{RequestTimeout: 5 * time.Second}, nodes...)
 }
 
-// documentedRules returns the ACL rules in the table row whose first cell matches the regular
-// expression label. A rule is a +command, a ~key pattern or a &channel pattern.
-func documentedRules(t *testing.T, label string) []string {
-	page, err := os.ReadFile("../../../docs/production.md")
-	require.NoError(t, err)
-	row := regexp.MustCompile(`(?mi)^\| ` + label + ` \|.*`).FindString(string(page))
-	require.NotEmpty(t, row, "the ACL table in docs/production.md has no row for %s", label)
-	return regexp.MustCompile("[+~&][^ `]+").FindAllString(row, -1)
+func restrictedClient(t *testing.T, admin *redis.Client) *redis.Client {
+	rdb := redis.NewClient(&redis.Options{
+		Addr: admin.Options().Addr, Username: "shop", Password: "pw", DB: 1, ClientName: "shop",
+	})
+	t.Cleanup(func() { _ = rdb.Close() })
+	return rdb
 }
 
 // callCount returns how often the server has executed a command.

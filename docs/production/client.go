@@ -1,0 +1,43 @@
+// Package production has the client settings and the ACL rules that docs/production.md recommends.
+// The page quotes them, make lift puts the settings into the smoke test, and the tests on real
+// servers use both.
+package production
+
+import (
+	"crypto/tls"
+	"net"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// make lift copies the bodies of these functions, so each must stand alone and must not return.
+
+// ConfigureSentinel makes a client leave a Sentinel that hangs. Set TLSConfig first.
+func ConfigureSentinel(opts *redis.FailoverOptions) {
+	// go-redis tries another Sentinel only if a query fails within DialTimeout, 5 s by default.
+	const timeout = 2 * time.Second
+	opts.ReadTimeout = timeout
+	opts.MaxRetries = -1 // none
+	opts.DialerRetries = 1
+	dialer := &net.Dialer{Timeout: timeout}
+	opts.Dialer = dialer.DialContext
+	if opts.TLSConfig != nil {
+		opts.Dialer = (&tls.Dialer{NetDialer: dialer, Config: opts.TLSConfig}).DialContext
+	}
+}
+
+// ConfigureCluster makes a client find a promoted replica before the lease runs out.
+func ConfigureCluster(opts *redis.ClusterOptions) {
+	opts.ClusterStateReloadInterval = 2 * time.Second // a dead primary cannot redirect
+}
+
+// ConfigureRedlockNode is for the client of each node of locks 06 and 07.
+func ConfigureRedlockNode(opts *redis.Options) {
+	opts.DialerRetries = 1 // report a refused connection at once
+}
+
+// ConfigureDeadlines is only for production lock 03, and for lock.go up to chapter 05.
+func ConfigureDeadlines(opts *redis.UniversalOptions) {
+	opts.ContextTimeoutEnabled = true // a deadline also interrupts a command in flight
+}
