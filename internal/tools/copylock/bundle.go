@@ -29,7 +29,7 @@ const (
 var smokeText string
 
 var (
-	smokeTemplate = template.Must(template.New(smokeFile).Parse(smokeText))
+	smokeTemplate = template.Must(template.New(smokeFile).Option("missingkey=error").Parse(smokeText))
 
 	packageComment = regexp.MustCompile(`\A// Package \w+ (?:(is )chapter \d+: )?`)
 	newTakesSlice  = regexp.MustCompile(`\Afunc New\(\s*\w+ \[\]`)
@@ -78,7 +78,7 @@ func newBundle(r *repo.Repo, dir string, dest destination, opts Options) (*bundl
 		text = redirectImport(text, path.Join(repo.ModulePath, dir), dest.importPath(), oldName)
 		b.files[name] = header + text
 	}
-	if err := b.addSmokeTest(dest); err != nil {
+	if err := b.addSmokeTest(r, dest); err != nil {
 		return nil, err
 	}
 	if b.withMonitor {
@@ -109,13 +109,20 @@ func redirectImport(text, oldPath, newPath, oldName string) string {
 	return spec.ReplaceAllLiteralString(text, fmt.Sprintf("%s%s%q", prefix, name, newPath))
 }
 
-func (b *bundle) addSmokeTest(dest destination) error {
+func (b *bundle) addSmokeTest(r *repo.Repo, dest destination) error {
+	settings, err := recommendedSettings(r)
+	if err != nil {
+		return err
+	}
+	_, hasWatchdog := b.files["watchdog.go"]
 	var text strings.Builder
-	err := smokeTemplate.Execute(&text, map[string]any{
-		"Package":   b.packageName,
-		"Path":      "./" + dest.relative,
-		"Addr":      b.exampleAddr(),
-		"MultiNode": b.multiNode,
+	err = smokeTemplate.Execute(&text, map[string]any{
+		"Package":     b.packageName,
+		"Path":        "./" + dest.relative,
+		"Addr":        b.exampleAddr(),
+		"MultiNode":   b.multiNode,
+		"HasWatchdog": hasWatchdog,
+		"Settings":    settings,
 	})
 	b.files[smokeFile] = text.String()
 	return err

@@ -34,6 +34,8 @@ func newFixture(t *testing.T) *fixture {
 			"import \"example.com/redislock/03-three/production\"\n",
 		"03-three/production/race_test.go": "package three_test\n",
 
+		settingsFile: "package production\n\nfunc ConfigureRedlockNode() { opts.DialerRetries = 7 }\n",
+
 		monitorDir + "/hook_test.go": "package monitor\n",
 		monitorDir + "/audit/main.go": "package main\n\n" +
 			"import \"example.com/redislock/07-failover-demo/monitor\"\n",
@@ -81,6 +83,7 @@ func TestFirstCopy(t *testing.T) {
 	assert.Contains(t, f.read("lock_test.go"),
 		"package mine_test\n\nimport three \"example.com/shop/internal/lock\"\n")
 	assert.Contains(t, f.read("smoke_test.go"), "New(nodes)")
+	assert.Contains(t, f.read("smoke_test.go"), "\topts.DialerRetries = 7\n")
 	assert.NoFileExists(t, f.path("race_test.go"))
 	assert.Equal(t, "MIT License\n", f.read("LICENSE.redislock"))
 	assert.Equal(t, "the user's licence", f.read("LICENSE"))
