@@ -7,7 +7,7 @@ const LockRules = "~lock:* +eval +get +set +del +pexpire +pttl"
 const OptionRules = "+select +client|setname"
 
 // ClusterRules are for a ClusterClient. It needs ASKING during resharding.
-const ClusterRules = "+cluster|slots +command +asking"
+const ClusterRules = "+cluster|slots +cluster|shards +command +asking"
 
 // FairRules are for the fair lock's queue and wake-ups.
 const FairRules = "~queue:* ~places:* +time +zadd +zrange +zrem +hget +hset +hdel " +

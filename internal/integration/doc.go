@@ -6,7 +6,7 @@
 //	hooks-and-routing    go-redis hooks and cluster routing, on each supported go-redis version
 //	realredis            ACLs, eviction, split brain, hung servers, load, the fair lock's pub/sub
 //	recovery-time        how long deployments, failovers and restarts delay holders and waiters
-//	safety-under-faults  mutual exclusion and progress, for each topology and fault
+//	safety-under-faults  the locks and the recommended settings, for each topology and fault
 //	sql-transactions     the order of lock and transaction, on PostgreSQL
 //
 // Mostly in virtual time or on miniredis:

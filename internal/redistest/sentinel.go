@@ -101,9 +101,10 @@ func (g *Group) PlannedFailover() {
 func (g *Group) HangPrimaryAndSentinel() {
 	g.t.Helper()
 	g.blockWrites()
-	g.detectFailuresQuickly()
 	g.Sentinels[0].Hang()
 	g.Primary.Hang()
+	// Only one Sentinel starts a failover. If both did, their votes could split again and again.
+	g.Sentinels[1].do("SENTINEL", "SET", masterName, "quorum", 1, "down-after-milliseconds", 2000)
 	g.awaitPromotion(g.Sentinels[1:])
 }
 

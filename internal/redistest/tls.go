@@ -60,7 +60,10 @@ func (c Config) TLSConfig() *tls.Config {
 	if !c.TLS {
 		return nil
 	}
-	return &tls.Config{RootCAs: sharedCertificate().roots}
+	return &tls.Config{
+		RootCAs:          sharedCertificate().roots,
+		CurvePreferences: []tls.CurveID{tls.X25519}, // the cheapest handshake
+	}
 }
 
 // portArgs returns the arguments that make the server listen on its port, with or without TLS.

@@ -1,62 +1,97 @@
 package safety_test
 
 import (
-	"context"
-	"net"
+	"reflect"
+	"slices"
+	"strings"
 	"testing"
-	"time"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
 
+	"example.com/redislock/docs/production"
+	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
 )
 
+// The ACL users. Quiet holders have their own, so that its password can be rotated.
 const (
-	// requestTimeout is generous, because each timeout costs a reconnect. On an overloaded machine,
-	// a short one makes the overload sustain itself.
-	requestTimeout = 3 * time.Second
-
-	clusterReloadInterval = 2 * time.Second // as docs/production.md recommends
+	workerUser   = "worker"
+	holderUser   = "holder"
+	sentinelUser = "finder"
+	password     = "secret"
 )
 
-// persistent makes data survive a crash of the process. That needs no fsync.
-var persistent = []string{"--appendonly", "yes", "--appendfsync", "no"}
+// managed returns the configuration of servers that have TLS and the documented ACL rules, and
+// whose data survives a crash of the process. That needs no fsync.
+func managed() redistest.Config {
+	config := redistest.Config{
+		TLS:            true,
+		Args:           []string{"--appendonly", "yes", "--appendfsync", "no"},
+		SentinelConfig: []string{aclUser(sentinelUser, production.SentinelRules)},
+	}
+	for _, name := range []string{workerUser, holderUser} {
+		line := aclUser(name, production.LockRules, production.OptionRules, production.ClusterRules,
+			production.FairRules, production.ReentrantRules, production.FencingRules)
+		config.Args = append(config.Args, strings.Fields("--"+line)...)
+	}
+	return config
+}
+
+func withoutTLS(config redistest.Config) redistest.Config {
+	config.TLS = false
+	return config
+}
+
+func withoutPersistence(config redistest.Config) redistest.Config {
+	config.Args = slices.Concat(config.Args, []string{"--appendonly", "no"})
+	return config
+}
+
+// aclUser returns the line of a configuration file that defines a user.
+func aclUser(name string, rules ...string) string {
+	return "user " + name + " on >" + password + " " + strings.Join(rules, " ")
+}
 
 // topology is a running Redis deployment.
 type topology struct {
+	config    redistest.Config
 	primaries []*redistest.Server // the servers that store the locks at the start
+	others    []*redistest.Server // all other servers
 
-	// newClient connects to one of the primaries through a network.
-	newClient func(addr string, n network) redis.UniversalClient
+	autoPipelining bool // the recommended clients use go-redis's experimental AutoPipeline
 
 	replica  *redistest.Server // set if the topology supports a failover
 	failOver func(workloads)   // promotes replica without losing writes
+	group    *redistest.Group
 	cluster  *redistest.Cluster
 }
 
-func standalone(t *testing.T) *topology { return startServers(t, 1) }
+func standalone(t *testing.T, config redistest.Config) *topology {
+	return &topology{config: config, primaries: []*redistest.Server{config.Start(t)}}
+}
 
-func independentNodes(t *testing.T) *topology { return startServers(t, 3) }
-
-func startServers(t *testing.T, count int) *topology {
-	topo := &topology{
-		newClient: func(addr string, n network) redis.UniversalClient {
-			opts := &redis.Options{Addr: addr, Dialer: n.dial, ReadTimeout: requestTimeout}
-			return redis.NewClient(opts)
-		},
+func autoPipelined(t *testing.T, config redistest.Config) *topology {
+	if _, ok := reflect.TypeFor[*redis.Client]().MethodByName("AutoPipeline"); !ok {
+		t.Skip("this version of go-redis has no auto-pipelining")
 	}
-	for range count {
-		topo.primaries = append(topo.primaries, redistest.Start(t, persistent...))
-	}
+	topo := standalone(t, config)
+	topo.autoPipelining = true
 	return topo
+}
+
+func independentNodes(t *testing.T, config redistest.Config) *topology {
+	nodes := []*redistest.Server{config.Start(t), config.Start(t), config.Start(t)}
+	return &topology{config: config, primaries: nodes}
 }
 
 // oneAddress is a primary and a replica behind one DNS name, as managed services offer. After a
 // failover the name points to the new primary, but open connections stay on the old one.
-func oneAddress(t *testing.T) *topology {
-	topo := standalone(t)
+func oneAddress(t *testing.T, config redistest.Config) *topology {
+	topo := standalone(t, config)
 	primary := topo.primaries[0]
 	topo.replica = primary.StartReplica()
+	topo.others = []*redistest.Server{topo.replica}
 	topo.failOver = func(all workloads) {
 		primary.FailOverTo(topo.replica)
 		for _, link := range all.links() {
@@ -66,46 +101,49 @@ func oneAddress(t *testing.T) *topology {
 	return topo
 }
 
-func sentinel(t *testing.T) *topology {
-	group := redistest.Config{Args: persistent}.StartGroup(t)
+func sentinel(t *testing.T, config redistest.Config) *topology {
+	group := config.StartGroup(t)
 	return &topology{
+		config:    config,
 		primaries: []*redistest.Server{group.Primary},
+		others:    append([]*redistest.Server{group.Replica}, group.Sentinels...),
 		replica:   group.Replica,
 		failOver:  func(workloads) { group.PlannedFailover() },
-		newClient: func(_ string, n network) redis.UniversalClient {
-			opts := group.Options()
-			opts.Dialer = n.dial
-			opts.ReadTimeout = requestTimeout
-			return redis.NewFailoverClient(opts)
-		},
+		group:     group,
 	}
 }
 
-func cluster(t *testing.T) *topology {
-	c := redistest.Config{Args: persistent}.StartCluster(t)
+func cluster(t *testing.T, config redistest.Config) *topology {
+	c := config.StartCluster(t)
 	return &topology{
+		config:    config,
 		primaries: []*redistest.Server{c.Primary},
+		others:    []*redistest.Server{c.Replica, c.Target},
 		replica:   c.Replica,
 		failOver:  func(workloads) { c.PlannedFailover() },
 		cluster:   c,
-		newClient: func(addr string, n network) redis.UniversalClient {
-			return redis.NewClusterClient(&redis.ClusterOptions{
-				Addrs:                      []string{addr},
-				Dialer:                     n.dial,
-				ReadTimeout:                requestTimeout,
-				ClusterStateReloadInterval: clusterReloadInterval,
-			})
-		},
 	}
 }
 
-// network maps the address of each primary to the link in front of it. Sentinel and Cluster
-// clients discover addresses themselves, so the link has to be inserted when they dial.
-type network map[string]*redistest.Link
-
-func (n network) dial(ctx context.Context, protocol, addr string) (net.Conn, error) {
-	if link, ok := n[addr]; ok {
-		addr = link.Addr()
+// usableLocks returns the tested locks that can run on the topology. Only a quorum lock can use
+// independent nodes.
+func (topo *topology) usableLocks() []locks.Chapter {
+	var usable []locks.Chapter
+	for _, ch := range testedLocks {
+		if len(topo.primaries) <= ch.Nodes {
+			usable = append(usable, ch)
+		}
 	}
-	return new(net.Dialer).DialContext(ctx, protocol, addr)
+	return usable
+}
+
+// verifyPermissions checks that the ACL has denied nothing that the locks or go-redis need.
+func (topo *topology) verifyPermissions(t *testing.T) {
+	for _, s := range slices.Concat(topo.primaries, topo.others) {
+		select {
+		case <-s.Exited():
+		default:
+			assert.Empty(t, redistest.Denials(t, s.Client(t)), "denied by %s", s.Addr())
+		}
+	}
 }

@@ -4,15 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -23,9 +20,14 @@ import (
 const (
 	clientsPerLock = 3
 	ttl            = 10 * time.Second
+	endlessTTL     = 10 * time.Minute      // is neither renewed nor expires during a test
 	workTime       = 40 * time.Millisecond // between the read and the write
 	retryDelay     = 200 * time.Millisecond
 	maxIdleTime    = 100 * time.Millisecond
+
+	// requestTimeout is generous, because each timeout costs a reconnect. On an overloaded machine,
+	// a short one makes the overload sustain itself.
+	requestTimeout = 3 * time.Second
 
 	waitTimeout  = time.Minute // only reached when something is broken
 	pollInterval = 50 * time.Millisecond
@@ -40,11 +42,13 @@ type workload struct {
 	network network
 	clients []*client
 
-	longHeld locks.Lock // a second lock, held from before the fault until after it
+	// Further locks, held from before the fault until after it.
+	longHeld locks.Lock           // by the first client, with a TTL that needs no renewal
+	quiet    map[settings]*holder // if this is a production lock with a watchdog
 
 	running  sync.WaitGroup
 	stopping atomic.Bool
-	resting  atomic.Bool // saves CPU while slower workloads catch up
+	rest     sync.RWMutex // locked to pause the clients, which saves CPU
 
 	counter   atomic.Int64
 	holders   atomic.Int64 // clients in the critical section
@@ -70,7 +74,7 @@ func startWorkload(t *testing.T, ch locks.Chapter, topo *topology) *workload {
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		var err error
 		name := w.newLongHeldName() // An attempt that times out can leave its key behind.
-		w.longHeld, err = w.clients[0].locker.TryLock(t.Context(), name, 10*time.Minute)
+		w.longHeld, err = w.clients[0].locker.TryLock(t.Context(), name, endlessTTL)
 		assert.NoError(c, err)
 	}, waitTimeout, pollInterval, w.name)
 
@@ -81,15 +85,23 @@ func startWorkload(t *testing.T, ch locks.Chapter, topo *topology) *workload {
 	return w
 }
 
-func (w *workload) newLocker(topo *topology) locks.Locker {
-	var nodes []redis.UniversalClient
-	for _, s := range topo.primaries {
-		rdb := topo.newClient(s.Addr(), w.network)
-		w.t.Cleanup(func() { _ = rdb.Close() })
-		nodes = append(nodes, rdb)
+func (w *workload) startQuietHolders(topo *topology, ttl time.Duration) {
+	if w.chapter.IsSmall || !renews(w.chapter) {
+		return
 	}
+	w.quiet = map[settings]*holder{}
+	for _, s := range []settings{recommended, defaults} {
+		w.quiet[s] = startHolder(w.t, topo, w.spec(s, holderUser), w.newLongHeldName(), ttl)
+	}
+}
+
+func (w *workload) spec(s settings, user string) clientSpec {
+	return clientSpec{chapter: w.chapter, settings: s, user: user, network: w.network}
+}
+
+func (w *workload) newLocker(topo *topology) locks.Locker {
 	opts := locks.Options{Patience: waitTimeout}
-	if len(nodes) == 1 {
+	if len(topo.primaries) == 1 {
 		// A quorum keeps its default, which resolves split votes quickly while a node is down.
 		opts.RequestTimeout = requestTimeout
 	}
@@ -97,7 +109,7 @@ func (w *workload) newLocker(topo *topology) locks.Locker {
 		// With the default backoff, an unlucky client would starve for seconds.
 		opts.Backoff = &locks.Backoff{Min: maxIdleTime, Max: retryDelay}
 	}
-	return w.chapter.New(opts, nodes...)
+	return topo.newLocker(w.t, w.spec(recommended, workerUser), opts)
 }
 
 // key is the Redis key of the contended lock.
@@ -115,10 +127,7 @@ func (w *workload) newLongHeldName() string {
 
 func (w *workload) run(ctx context.Context, c *client) {
 	for !w.stopping.Load() && ctx.Err() == nil {
-		if w.resting.Load() {
-			time.Sleep(rand.N(maxIdleTime))
-			continue
-		}
+		w.awaitEndOfRest()
 		if w.chapter.IsSmall {
 			w.incrementWithDo(ctx, c)
 			continue
@@ -133,6 +142,11 @@ func (w *workload) run(ctx context.Context, c *client) {
 		}
 		time.Sleep(rand.N(maxIdleTime))
 	}
+}
+
+func (w *workload) awaitEndOfRest() {
+	w.rest.RLock()
+	defer w.rest.RUnlock()
 }
 
 // increment performs one read-modify-write under the lock.
@@ -183,23 +197,12 @@ func (w *workload) criticalSection(c *client, fence int64) {
 	c.increments.Add(1)
 }
 
-// tryUntilAnswered calls TryLock until it succeeds or finds the lock busy.
-func (w *workload) tryUntilAnswered(ctx context.Context, c *client, name string) error {
-	for {
-		_, err := c.locker.TryLock(ctx, name, ttl)
-		if err == nil || errors.Is(err, w.chapter.ErrNotAcquired) || ctx.Err() != nil {
-			return err
-		}
-		time.Sleep(retryDelay)
-	}
-}
-
 // unlock calls Unlock until its outcome is known.
 func (w *workload) unlock(ctx context.Context, lock locks.Lock) error {
 	for {
 		err := lock.Unlock(ctx)
 		if err == nil || errors.Is(err, w.chapter.ErrReleaseUnconfirmed) {
-			return nil
+			return nil // A fault can drop the reply to a release.
 		}
 		if errors.Is(err, w.chapter.ErrNotHeld) || ctx.Err() != nil {
 			return fmt.Errorf("release: %w", err)
@@ -217,52 +220,4 @@ func (w *workload) awaitProgress(n int64) {
 		done := func() bool { return w.t.Failed() || c.increments.Load() >= goals[i] }
 		assert.Eventually(w.t, done, waitTimeout, pollInterval, "%s: client %d is stuck", w.name, i)
 	}
-}
-
-// verify waits for the clients to stop, and checks the results.
-func (w *workload) verify() {
-	w.running.Wait()
-	var increments int64
-	for _, c := range w.clients {
-		increments += c.increments.Load()
-	}
-	assert.Zero(w.t, w.overlaps.Load(), "%s: mutual exclusion was violated", w.name)
-	assert.Equal(w.t, increments, w.counter.Load(), "%s: updates were lost", w.name)
-
-	ctx, cancel := context.WithTimeout(w.t.Context(), waitTimeout)
-	defer cancel()
-	err := w.tryUntilAnswered(ctx, w.clients[1], w.longHeld.Key())
-	assert.ErrorIs(w.t, err, w.chapter.ErrNotAcquired, "%s: the long-held lock is lost", w.name)
-	err = w.unlock(ctx, w.longHeld)
-	if !w.chapter.IsSmall { // A small lock reports a loss if it has had to release twice.
-		assert.NoError(w.t, err, "%s: the long-held lock", w.name)
-	}
-}
-
-// workloads are the workloads of one test case, one per lock.
-type workloads []*workload
-
-func (all workloads) links() []*redistest.Link {
-	var links []*redistest.Link
-	for _, w := range all {
-		links = slices.AppendSeq(links, maps.Values(w.network))
-	}
-	return links
-}
-
-// awaitProgress waits until every client has made n more increments, or the test has failed.
-// All workloads are running when it returns.
-func (all workloads) awaitProgress(n int64) {
-	var wg sync.WaitGroup
-	for _, w := range all {
-		wg.Go(func() {
-			w.awaitProgress(n)
-			w.resting.Store(true)
-		})
-	}
-	wg.Wait()
-	for _, w := range all {
-		w.resting.Store(false)
-	}
-	time.Sleep(2 * maxIdleTime)
 }

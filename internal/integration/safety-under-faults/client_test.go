@@ -1,0 +1,135 @@
+package safety_test
+
+import (
+	"context"
+	"net"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/docs/production"
+	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/redistest"
+)
+
+// settings selects the options of a go-redis client.
+type settings string
+
+const (
+	recommended settings = "recommended settings" // by docs/production.md
+	defaults    settings = "go-redis's defaults"
+)
+
+// clientSpec describes the go-redis clients of one process.
+type clientSpec struct {
+	chapter  locks.Chapter
+	settings settings
+	user     string
+	network  network
+}
+
+// newLocker returns a Locker that has its own connections.
+func (topo *topology) newLocker(t *testing.T, spec clientSpec, opts locks.Options) locks.Locker {
+	var nodes []redis.UniversalClient
+	for _, s := range topo.primaries {
+		rdb := topo.newClient(s.Addr(), spec)
+		t.Cleanup(func() { _ = rdb.Close() })
+		if topo.autoPipelining && spec.settings == recommended {
+			nodes = append(nodes, autoPipeline(t, rdb))
+		} else {
+			nodes = append(nodes, rdb)
+		}
+	}
+	return spec.chapter.New(opts, nodes...)
+}
+
+// autoPipeline calls rdb.AutoPipeline by reflection, so that this compiles with go-redis v9.19.
+func autoPipeline(t *testing.T, rdb redis.UniversalClient) redis.UniversalClient {
+	results := reflect.ValueOf(rdb).MethodByName("AutoPipeline").Call(nil)
+	require.Nil(t, results[1].Interface())
+	return results[0].Interface().(redis.UniversalClient)
+}
+
+func (topo *topology) newClient(addr string, spec clientSpec) redis.UniversalClient {
+	common := topo.connectionOptions(addr, spec.user)
+	configure := spec.settings == recommended
+	if configure && needsDeadlines(spec.chapter) {
+		production.ConfigureDeadlines(common)
+	}
+	switch {
+	case topo.group != nil:
+		opts := common.Failover()
+		if configure {
+			production.ConfigureSentinel(opts)
+		}
+		opts.Dialer = spec.network.reroute(opts.Dialer)
+		return redis.NewFailoverClient(opts)
+	case topo.cluster != nil:
+		opts := common.Cluster()
+		if configure {
+			production.ConfigureCluster(opts)
+		}
+		opts.Dialer = spec.network.reroute(opts.Dialer)
+		return redis.NewClusterClient(opts)
+	default:
+		opts := common.Simple()
+		if configure && len(topo.primaries) > 1 {
+			production.ConfigureRedlockNode(opts)
+		}
+		opts.Dialer = spec.network.reroute(opts.Dialer)
+		return redis.NewClient(opts)
+	}
+}
+
+// connectionOptions returns go-redis's defaults, with what it takes to connect and log in.
+func (topo *topology) connectionOptions(addr, user string) *redis.UniversalOptions {
+	tlsConfig := topo.config.TLSConfig()
+	defaultDialer := redis.NewDialer(&redis.Options{
+		TLSConfig: tlsConfig, DialTimeout: 5 * time.Second,
+	})
+	opts := &redis.UniversalOptions{
+		Addrs:      []string{addr},
+		ClientName: user,
+		Username:   user,
+		Password:   password,
+		TLSConfig:  tlsConfig,
+		Dialer:     defaultDialer, // explicit, so that a network can wrap it
+	}
+	if topo.group != nil {
+		// A client uses the first Sentinel, and learns about the others from it.
+		opts.Addrs = []string{topo.group.Sentinels[0].Addr()}
+		opts.MasterName = topo.group.Options().MasterName
+		opts.SentinelUsername = sentinelUser
+		opts.SentinelPassword = password
+	}
+	return opts
+}
+
+// needsDeadlines reports whether a lock depends on go-redis to time out its commands.
+func needsDeadlines(ch locks.Chapter) bool {
+	if ch.IsSmall {
+		return ch.Nodes == 1
+	}
+	return !renews(ch)
+}
+
+// renews reports whether a lock has a watchdog.
+func renews(ch locks.Chapter) bool { return ch.Number() >= "04" }
+
+// network maps the address of each primary to the link in front of it. Sentinel and Cluster
+// clients discover addresses themselves, so the link has to be inserted when they dial.
+type network map[string]*redistest.Link
+
+type dialer = func(ctx context.Context, protocol, addr string) (net.Conn, error)
+
+func (n network) reroute(dial dialer) dialer {
+	return func(ctx context.Context, protocol, addr string) (net.Conn, error) {
+		if link, ok := n[addr]; ok {
+			addr = link.Addr()
+		}
+		return dial(ctx, protocol, addr)
+	}
+}

@@ -1,0 +1,125 @@
+package safety_test
+
+import (
+	"context"
+	"net"
+	"os"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/docs/production"
+	"example.com/redislock/internal/redistest"
+)
+
+// With the recommended settings, a client leaves a hung Sentinel, which takes three timeouts at
+// most. Without any one of them, clients are still stuck after four.
+func TestEverySentinelSettingIsNeeded(t *testing.T) {
+	skipUnlessLong(t)
+	t.Parallel()
+	hang := func(_ *testing.T, s *redistest.Server) { s.Hang() }
+	t.Run("no reply", func(t *testing.T) {
+		testSentinelSettings(t, withoutTLS(managed()), hang, map[string]editFunc{
+			"ReadTimeout": func(o *redis.FailoverOptions) { o.ReadTimeout = 0 },
+		})
+	})
+	t.Run("no TLS handshake", func(t *testing.T) {
+		testSentinelSettings(t, managed(), hang, map[string]editFunc{
+			"Dialer": func(o *redis.FailoverOptions) { o.Dialer = nil },
+		})
+	})
+	t.Run("no connection", func(t *testing.T) {
+		testSentinelSettings(t, withoutTLS(managed()), makeUnreachable, map[string]editFunc{
+			"MaxRetries":    func(o *redis.FailoverOptions) { o.MaxRetries = 0 },
+			"DialerRetries": func(o *redis.FailoverOptions) { o.DialerRetries = 0 },
+		})
+	})
+}
+
+// makeUnreachable pauses a server and fills its accept queue. Dials then time out, as they do when
+// its machine is down.
+func makeUnreachable(t *testing.T, s *redistest.Server) {
+	const tcpBacklog = 511 // Redis's default
+	s.Hang()
+	for range 2 * tcpBacklog {
+		conn, err := net.DialTimeout("tcp", s.Addr(), time.Second)
+		if err != nil {
+			require.True(t, os.IsTimeout(err), err)
+			return
+		}
+		t.Cleanup(func() { _ = conn.Close() })
+	}
+	t.Fatal("the server is still reachable")
+}
+
+type editFunc = func(*redis.FailoverOptions)
+
+// testSentinelSettings takes functions that each reset one option to its default.
+func testSentinelSettings(
+	t *testing.T, config redistest.Config,
+	fail func(*testing.T, *redistest.Server), resets map[string]editFunc,
+) {
+	topo := sentinel(t, config)
+	newClient := func(edit editFunc) *redis.Client {
+		opts := topo.connectionOptions("", workerUser).Failover()
+		production.ConfigureSentinel(opts)
+		opts.ConnMaxIdleTime = 500 * time.Millisecond // stands for the default of half an hour
+		edit(opts)
+		rdb := redis.NewFailoverClient(opts)
+		t.Cleanup(func() { _ = rdb.Close() })
+		require.NoError(t, retryUntilAnswered(t.Context(), rdb, waitTimeout))
+		return rdb
+	}
+	complete := newClient(func(*redis.FailoverOptions) {})
+	// There are several of each, because a client can be lucky when two timeouts coincide.
+	const clientsPerOption = 8
+	incomplete := map[string][]*redis.Client{}
+	for option, reset := range resets {
+		for range clientsPerOption {
+			incomplete[option] = append(incomplete[option], newClient(reset))
+		}
+	}
+	time.Sleep(2 * time.Second) // the connections become too old to be used
+
+	requireFirstSentinelInUse(t, topo)
+	fail(t, topo.group.Sentinels[0])
+	var wg sync.WaitGroup
+	for option, clients := range incomplete {
+		wg.Go(func() { assert.Positive(t, countStuck(t.Context(), clients), "without %s", option) })
+	}
+	assert.NoError(t, retryUntilAnswered(t.Context(), complete, waitTimeout))
+	wg.Wait()
+}
+
+// countStuck returns how many clients get no reply within eight seconds.
+func countStuck(ctx context.Context, clients []*redis.Client) int32 {
+	var stuck atomic.Int32
+	var wg sync.WaitGroup
+	for _, rdb := range clients {
+		time.Sleep(100 * time.Millisecond) // so that their luck is independent
+		wg.Go(func() {
+			if retryUntilAnswered(ctx, rdb, 8*time.Second) != nil {
+				stuck.Add(1)
+			}
+		})
+	}
+	wg.Wait()
+	return stuck.Load()
+}
+
+func retryUntilAnswered(ctx context.Context, rdb *redis.Client, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	for {
+		err := rdb.PTTL(ctx, "lock:any").Err()
+		if err == nil || ctx.Err() != nil {
+			return err
+		}
+		time.Sleep(pollInterval)
+	}
+}
