@@ -15,8 +15,9 @@ import (
 
 // ConfigureSentinel makes a client leave a Sentinel that hangs. Set TLSConfig first.
 func ConfigureSentinel(opts *redis.FailoverOptions) {
-	// go-redis tries another Sentinel only if a query fails within DialTimeout, 5 s by default.
+	// Moving to another Sentinel takes up to three timeouts, which must fit into DialTimeout.
 	const timeout = 2 * time.Second
+	opts.DialTimeout = 5 * timeout
 	opts.ReadTimeout = timeout
 	opts.MaxRetries = -1 // none
 	opts.DialerRetries = 1

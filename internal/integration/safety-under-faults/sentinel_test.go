@@ -25,6 +25,7 @@ func TestEverySentinelSettingIsNeeded(t *testing.T) {
 	hang := func(_ *testing.T, s *redistest.Server) { s.Hang() }
 	t.Run("no reply", func(t *testing.T) {
 		testSentinelSettings(t, withoutTLS(managed()), hang, map[string]editFunc{
+			"DialTimeout": func(o *redis.FailoverOptions) { o.DialTimeout = 0 },
 			"ReadTimeout": func(o *redis.FailoverOptions) { o.ReadTimeout = 0 },
 		})
 	})
@@ -69,14 +70,15 @@ func testSentinelSettings(
 		opts := topo.connectionOptions("", workerUser).Failover()
 		production.ConfigureSentinel(opts)
 		opts.ConnMaxIdleTime = 500 * time.Millisecond // stands for the default of half an hour
+		opts.PoolSize = 100                           // the default, on ten cores
 		edit(opts)
 		rdb := redis.NewFailoverClient(opts)
 		t.Cleanup(func() { _ = rdb.Close() })
-		require.NoError(t, retryUntilAnswered(t.Context(), rdb, waitTimeout))
+		require.True(t, awaitReply(t.Context(), rdb, waitTimeout))
 		return rdb
 	}
 	complete := newClient(func(*redis.FailoverOptions) {})
-	// There are several of each, because a client can be lucky when two timeouts coincide.
+	// There are several of each, because a client can be lucky with its timing.
 	const clientsPerOption = 8
 	incomplete := map[string][]*redis.Client{}
 	for option, reset := range resets {
@@ -92,7 +94,7 @@ func testSentinelSettings(
 	for option, clients := range incomplete {
 		wg.Go(func() { assert.Positive(t, countStuck(t.Context(), clients), "without %s", option) })
 	}
-	assert.NoError(t, retryUntilAnswered(t.Context(), complete, waitTimeout))
+	assert.True(t, awaitReply(t.Context(), complete, waitTimeout), "with all settings")
 	wg.Wait()
 }
 
@@ -103,7 +105,7 @@ func countStuck(ctx context.Context, clients []*redis.Client) int32 {
 	for _, rdb := range clients {
 		time.Sleep(100 * time.Millisecond) // so that their luck is independent
 		wg.Go(func() {
-			if retryUntilAnswered(ctx, rdb, 8*time.Second) != nil {
+			if !awaitReply(ctx, rdb, 8*time.Second) {
 				stuck.Add(1)
 			}
 		})
@@ -112,14 +114,22 @@ func countStuck(ctx context.Context, clients []*redis.Client) int32 {
 	return stuck.Load()
 }
 
-func retryUntilAnswered(ctx context.Context, rdb *redis.Client, timeout time.Duration) error {
+// awaitReply starts a new command twice a second, as a service does, until one gets a reply.
+func awaitReply(ctx context.Context, rdb *redis.Client, timeout time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	for {
-		err := rdb.PTTL(ctx, "lock:any").Err()
-		if err == nil || ctx.Err() != nil {
-			return err
+	var replied atomic.Bool
+	for ctx.Err() == nil {
+		go func() {
+			if rdb.PTTL(ctx, "lock:any").Err() == nil {
+				replied.Store(true)
+				cancel()
+			}
+		}()
+		select {
+		case <-ctx.Done():
+		case <-time.After(500 * time.Millisecond):
 		}
-		time.Sleep(pollInterval)
 	}
+	return replied.Load()
 }
