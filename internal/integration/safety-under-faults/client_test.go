@@ -29,6 +29,7 @@ type clientSpec struct {
 	settings settings
 	user     string
 	network  network
+	poolSize int // 0 for the default
 }
 
 // newLocker returns a Locker that has its own connections.
@@ -55,6 +56,7 @@ func autoPipeline(t *testing.T, rdb redis.UniversalClient) redis.UniversalClient
 
 func (topo *topology) newClient(addr string, spec clientSpec) redis.UniversalClient {
 	common := topo.connectionOptions(addr, spec.user)
+	common.PoolSize = spec.poolSize
 	configure := spec.settings == recommended
 	if configure && needsDeadlines(spec.chapter) {
 		production.ConfigureDeadlines(common)

@@ -14,7 +14,6 @@ package safety_test
 
 import (
 	"os"
-	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -22,121 +21,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/redistest"
 )
-
-// fault is something that happens to a topology while the workloads run. None loses data.
-type fault struct {
-	name string
-
-	// inject also verifies that the fault fired, so that a case cannot pass vacuously.
-	inject func(*testing.T, *topology, workloads)
-
-	holderTTL time.Duration // of the quiet holders
-
-	// needsSettings means that go-redis's defaults may lose the lock.
-	needsSettings bool
-}
-
-// The quiet holders' TTL is short, so that their renewals meet the fault. But two thirds of it must
-// outlast any outage, also on a busy machine.
-const (
-	shortTTL  = 9 * time.Second
-	mediumTTL = 15 * time.Second
-	longTTL   = 30 * time.Second
-)
-
-var (
-	failover        = fault{name: "planned failover", inject: plannedFailover, holderTTL: longTTL}
-	slotMigration   = fault{name: "slot migration", inject: migrateSlots, holderTTL: shortTTL}
-	restart         = fault{name: "restart", inject: restartAll, holderTTL: mediumTTL}
-	rollingRestart  = fault{name: "rolling restart", inject: restartOneByOne, holderTTL: longTTL}
-	majorityDown    = fault{name: "majority down", inject: stopMajority, holderTTL: mediumTTL}
-	stall           = fault{name: "stall", inject: stallServers, holderTTL: mediumTTL}
-	rotatedPassword = fault{name: "rotated password", inject: rotatePassword, holderTTL: shortTTL}
-
-	killedConns   = fault{name: "killed connections", inject: killConnections, holderTTL: mediumTTL}
-	halfOpenConns = fault{name: "half-open connections", inject: halfOpen, holderTTL: longTTL}
-	latency       = fault{name: "latency", inject: addLatency, holderTTL: mediumTTL}
-	slowReplies   = fault{name: "slow replies", inject: slowDownReplies, holderTTL: mediumTTL}
-
-	hungSentinel  = fault{name: "hung Sentinel", inject: hangSentinel, holderTTL: shortTTL}
-	sentinelsDown = fault{name: "all Sentinels down", inject: stopSentinels, holderTTL: shortTTL}
-	hungMachine   = fault{
-		name:          "hung primary and Sentinel",
-		inject:        hangPrimaryAndSentinel,
-		holderTTL:     longTTL,
-		needsSettings: true,
-	}
-)
-
-// matrix lists the faults for each topology, the slowest first.
-var matrix = []struct {
-	name       string
-	start      func(*testing.T, redistest.Config) *topology
-	config     redistest.Config
-	faults     []fault
-	longFaults []fault // these run only with REDISLOCK_LONG
-}{
-	{
-		name:       "independent nodes",
-		start:      independentNodes,
-		config:     managed(),
-		faults:     []fault{rollingRestart, majorityDown},
-		longFaults: []fault{slowReplies, stall, restart, killedConns, halfOpenConns, latency},
-	},
-	{
-		name:       "sentinel without TLS",
-		start:      sentinel,
-		config:     withoutTLS(managed()),
-		longFaults: []fault{hungMachine},
-	},
-	{
-		name:   "sentinel",
-		start:  sentinel,
-		config: managed(),
-		faults: []fault{failover, hungSentinel},
-		longFaults: []fault{
-			hungMachine, slowReplies, sentinelsDown, rotatedPassword, stall,
-			restart, killedConns, halfOpenConns, latency,
-		},
-	},
-	{
-		name:       "cluster",
-		start:      cluster,
-		config:     managed(),
-		faults:     []fault{slotMigration},
-		longFaults: []fault{failover, restart, killedConns, halfOpenConns, latency},
-	},
-	{
-		name:       "one address",
-		start:      oneAddress,
-		config:     managed(),
-		faults:     []fault{failover},
-		longFaults: []fault{killedConns},
-	},
-	{
-		name:       "standalone",
-		start:      standalone,
-		config:     managed(),
-		faults:     []fault{restart},
-		longFaults: []fault{slowReplies, stall, rotatedPassword, latency},
-	},
-	{
-		name:       "standalone without TLS",
-		start:      standalone,
-		config:     withoutTLS(managed()),
-		faults:     []fault{halfOpenConns},
-		longFaults: []fault{restart, killedConns},
-	},
-	{
-		name:       "auto-pipelining",
-		start:      autoPipelined,
-		config:     managed(),
-		faults:     []fault{killedConns},
-		longFaults: []fault{stall, halfOpenConns},
-	},
-}
 
 // testedLocks are the locks that claim to be safe under these faults.
 var testedLocks = []locks.Chapter{
@@ -152,6 +37,8 @@ const concurrentCases = 9
 // time out and are repeated, and a small machine never recovers.
 var startUps = make(chan struct{}, 2)
 
+var longRun = os.Getenv("REDISLOCK_LONG") != ""
+
 func TestMain(m *testing.M) {
 	logging.Disable() // go-redis logs every broken connection
 	os.Exit(m.Run())
@@ -165,19 +52,16 @@ func TestLocksStaySafe(t *testing.T) {
 	t.Parallel()
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, concurrentCases)
-	for _, row := range matrix {
-		for i, fault := range slices.Concat(row.faults, row.longFaults) {
-			slots <- struct{}{}
-			wg.Go(func() {
-				defer func() { <-slots }()
-				t.Run(row.name+"/"+fault.name, func(t *testing.T) {
-					if i >= len(row.faults) {
-						skipUnlessLong(t)
-					}
-					testFault(t, row.start(t, row.config), fault)
-				})
-			})
+	for _, tc := range testCases() {
+		if tc.isLong && !longRun {
+			t.Run(tc.name, skipUnlessLong)
+			continue
 		}
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			t.Run(tc.name, func(t *testing.T) { testFault(t, tc.start(t), tc.fault) })
+		})
 	}
 	wg.Wait()
 }
@@ -209,7 +93,7 @@ func startWorkloads(t *testing.T, topo *topology, holderTTL time.Duration) workl
 }
 
 func skipUnlessLong(t *testing.T) {
-	if os.Getenv("REDISLOCK_LONG") == "" {
+	if !longRun {
 		t.Skip("set REDISLOCK_LONG=1 to run every case")
 	}
 }

@@ -29,6 +29,10 @@ const (
 	// a short one makes the overload sustain itself.
 	requestTimeout = 3 * time.Second
 
+	// poolSize guards against the same: a command that has timed out keeps its connection, so every
+	// retry would start another TLS handshake.
+	poolSize = 4
+
 	waitTimeout  = time.Minute // only reached when something is broken
 	pollInterval = 50 * time.Millisecond
 )
@@ -109,7 +113,9 @@ func (w *workload) newLocker(topo *topology) locks.Locker {
 		// With the default backoff, an unlucky client would starve for seconds.
 		opts.Backoff = &locks.Backoff{Min: maxIdleTime, Max: retryDelay}
 	}
-	return topo.newLocker(w.t, w.spec(recommended, workerUser), opts)
+	spec := w.spec(recommended, workerUser)
+	spec.poolSize = poolSize
+	return topo.newLocker(w.t, spec, opts)
 }
 
 // key is the Redis key of the contended lock.
