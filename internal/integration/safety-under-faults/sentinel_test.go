@@ -21,6 +21,7 @@ import (
 // most. Without any one of them, clients are still stuck after four.
 func TestEverySentinelSettingIsNeeded(t *testing.T) {
 	skipUnlessLong(t)
+	skipIfSentinelClientCanDeadlock(t)
 	t.Parallel()
 	hang := func(_ *testing.T, s *redistest.Server) { s.Hang() }
 	t.Run("no reply", func(t *testing.T) {
