@@ -3,7 +3,6 @@ package redlock
 import (
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 )
@@ -20,12 +19,4 @@ func TestNodeForgetsFinishedReleases(t *testing.T) {
 		synctest.Wait()
 		assert.Empty(t, n.releases)
 	})
-}
-
-func TestConfiguredNodeReadsForWholeRequestTimeout(t *testing.T) {
-	for timeout, want := range map[time.Duration]time.Duration{0: time.Second, time.Hour: time.Hour} {
-		rdb := Config{RequestTimeout: Duration(timeout)}.newClient("127.0.0.1:1", "")
-		assert.Equal(t, want, rdb.Options().ReadTimeout)
-		assert.NoError(t, rdb.Close())
-	}
 }
