@@ -98,6 +98,9 @@ func (f fixture) requireNoLockLost(t *testing.T, outage func()) {
 	unlock := func(lock locks.Lock) (err error) {
 		for range 10 {
 			err = unlockOnce(lock)
+			if errors.Is(err, f.chapter.ErrReleaseUnconfirmed) {
+				return nil // the outage has swallowed the reply
+			}
 			if err == nil || errors.Is(err, f.chapter.ErrNotHeld) {
 				break
 			}

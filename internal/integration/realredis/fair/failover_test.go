@@ -1,6 +1,7 @@
 package fair_test
 
 import (
+	"errors"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -52,7 +53,10 @@ func TestWaitersSurviveSentinelFailover(t *testing.T) {
 	awaitQueueLength(t, replica, waiters)
 
 	holders.Add(-1)
-	released := func() bool { return held.Unlock(ctx) == nil }
+	released := func() bool {
+		err := held.Unlock(ctx)
+		return err == nil || errors.Is(err, fair.ErrReleaseUnconfirmed)
+	}
 	require.Eventually(t, released, waitTimeout, pollInterval, "the release failed")
 	allFinished := func() bool { return finished.Load() == waiters }
 	require.Eventually(t, allFinished, waitTimeout, pollInterval, "a waiter is stuck")
