@@ -31,8 +31,8 @@
 //   - After a pause, the lock's own context reports the loss at once, but contexts derived from it
 //     only when a timer has run. A suspend of the machine may stop the monotonic clock, and the
 //     loss is then noticed only when a renewal reaches Redis or the remaining lease has passed.
-//   - A renewal waits for at most a third of the remaining lease. If Redis or an overloaded process
-//     is slower than that, the lock is lost although the key is renewed.
+//   - A renewal waits for up to a third of the remaining lease, or the request timeout if that is
+//     longer. With a slower Redis or an overloaded process, the holder loses the lock.
 //   - A lock that is never released is renewed forever, unless [WithMaxHold] is set.
 //   - A failover to a replica that has not received the key loses the lock.
 //   - The lock is not reentrant: a nested Lock of the same name waits for itself.

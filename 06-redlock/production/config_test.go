@@ -185,7 +185,7 @@ func TestConfigOmittedDelayHasItsDefault(t *testing.T) {
 		"retry_delay (1s) must be at most max_retry_delay (500ms)")
 }
 
-// Unlock returns at the quorum, while the slow node has not received its release.
+// Unlock returns at the quorum, while the stalled node has not executed its release.
 func TestConfigCloseWaitsForPendingReleases(t *testing.T) {
 	servers, _ := startNodes(t, 3)
 	config := redlock.Config{RequestTimeout: redlock.Duration(ttl / 2)}
@@ -196,15 +196,19 @@ func TestConfigCloseWaitsForPendingReleases(t *testing.T) {
 	require.NoError(t, err)
 	lock := mustLock(t, locker)
 	awaitKey(t, servers)
-	servers[2].Server().SetPreHook(func(_ *server.Peer, command string, _ ...string) bool {
-		if command == "EVAL" {
-			time.Sleep(100 * time.Millisecond)
-		}
+	stalled, resume := context.WithCancel(t.Context())
+	defer resume()
+	servers[2].Server().SetPreHook(func(*server.Peer, string, ...string) bool {
+		<-stalled.Done()
 		return false
 	})
-
 	require.NoError(t, lock.Unlock(t.Context()))
-	require.NoError(t, closeClients())
+
+	closed := make(chan error, 1)
+	go func() { closed <- closeClients() }()
+	assert.Never(t, func() bool { return len(closed) > 0 }, 50*tick, tick, "close did not wait")
+	resume()
+	require.NoError(t, <-closed)
 	assert.False(t, servers[2].Exists(key))
 }
 

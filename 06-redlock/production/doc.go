@@ -24,8 +24,8 @@
 //     context was done beforehand takes up to two seconds.
 //   - Unlock never deletes another client's key, even if commands are delayed, lost or duplicated.
 //   - A crashed holder blocks other clients for at most one TTL.
-//   - A call returns as soon as its result is certain. The remaining nodes finish in
-//     the background, so they can lack the key just after TryLock, or have it just after Unlock.
+//   - A call returns as soon as its result is certain. The remaining nodes finish in the
+//     background, so they can lack the key just after TryLock, or have it just after Unlock.
 //     Call [Locker.WaitForReleases] before the process exits.
 //   - A failed attempt is rolled back on every node on which it may have created the key.
 //
@@ -36,8 +36,8 @@
 //   - After a pause, the lock's own context reports the loss at once, but contexts derived from it
 //     only when a timer has run. A suspend of the machine may stop the monotonic clock, and the
 //     loss is then noticed only when a renewal reaches Redis or the remaining lease has passed.
-//   - A renewal waits for at most a third of the remaining lease. If Redis or an overloaded process
-//     is slower than that, the lock is lost although the key is renewed.
+//   - A renewal waits for up to a third of the remaining lease, or the request timeout if that is
+//     longer. With a slower Redis or an overloaded process, the holder loses the lock.
 //   - A lock that is never released is renewed forever, unless [WithMaxHold] is set.
 //   - A node that restarts without its data, or whose clock jumps ahead, can vote twice. Keep a
 //     restarted node out of service for the longest TTL.
