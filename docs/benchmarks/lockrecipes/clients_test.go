@@ -1,0 +1,75 @@
+package lockrecipes
+
+import (
+	"context"
+	"testing"
+
+	redisv8 "github.com/go-redis/redis/v8"
+	redigo "github.com/gomodule/redigo/redis"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/docs/locktest"
+)
+
+func newWithV8(env locktest.Env) locktest.TryLock {
+	client := redisv8.NewClient(&redisv8.Options{Dialer: env.Dial})
+	env.Cleanup(func() { client.Close() })
+	return adaptV8(client, env)
+}
+
+func newWithRedigo(env locktest.Env) locktest.TryLock {
+	pool := &redigo.Pool{Dial: func() (redigo.Conn, error) {
+		return redigo.Dial("tcp", "", redigo.DialContextFunc(env.Dial))
+	}}
+	env.Cleanup(func() { pool.Close() })
+	return adaptRedigo(pool, env)
+}
+
+func newWithPrivateField(env locktest.Env) locktest.TryLock {
+	locker := NewLocker("127.0.0.1:1") // An IP address needs no DNS lookup.
+	locker.client.Close()
+	locker.client = env.Redis
+	return adaptLocker(locker, env)
+}
+
+func newWithGlobal(env locktest.Env) locktest.TryLock {
+	return func(ctx context.Context) (locktest.Lock, error) {
+		globalClient = env.Redis
+		token, err := acquire(ctx, env.Name, env.TTL)
+		unlock := func(ctx context.Context) error {
+			globalClient = env.Redis
+			return release(ctx, env.Name, token)
+		}
+		return locktest.Lock{Unlock: unlock}, err
+	}
+}
+
+// With every recipe, the faults reach the textbook lock and expose its weaknesses, and no more.
+func TestRecipes(t *testing.T) {
+	const lostReply, cancelled = "LostAcquireReply", "CancelledBeforeRelease"
+	for _, test := range []struct {
+		name  string
+		new   func(locktest.Env) locktest.TryLock
+		fails []string
+	}{
+		// Unlike v9, v8 abandons a command when its context is cancelled.
+		{"go-redis v8", newWithV8, []string{lostReply, cancelled, "CancelledDuringAcquire"}},
+		{"redigo", newWithRedigo, []string{lostReply}},
+		{"private field", newWithPrivateField, []string{lostReply, cancelled}},
+		{"global", newWithGlobal, []string{lostReply, cancelled}},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			results, err := locktest.Run(t, locktest.Adapter{New: test.new})
+			require.NoError(t, err)
+			var failed []string
+			for _, result := range results {
+				assert.NotEqual(t, locktest.Errored, result.Status, result.Report)
+				if result.Status == locktest.Failed {
+					failed = append(failed, result.Scenario)
+				}
+			}
+			assert.Equal(t, test.fails, failed)
+		})
+	}
+}
