@@ -15,7 +15,7 @@ import (
 	"example.com/redislock/internal/locks"
 )
 
-// The scenarios that are not listed here fail in docs/spotthebug/locktest_test.go.
+// The scenarios that are not listed here fail in diagnosis_test.go or in docs/spotthebug.
 func TestScenariosFindTheirBugs(t *testing.T) {
 	for scenario, adapter := range map[string]locktest.Adapter{
 		"PauseDuringAcquire":     {New: stateless(existsThenSet)},
@@ -33,7 +33,7 @@ func TestScenariosFindTheirBugs(t *testing.T) {
 		t.Run(scenario, func(t *testing.T) {
 			result := resultOf(t, adapter, scenario)
 			assert.Equal(t, locktest.Failed, result.Status, result.Report)
-			assert.Regexp(t, `(?s)>>.*violated: .*likely bug: .*chapter 0\d-`, result.Report)
+			assert.Regexp(t, `(?s)>>.*(violated|weakness): .*likely bug: .*chapter 0\d-`, result.Report)
 		})
 	}
 }
@@ -52,6 +52,16 @@ func resultOf(t *testing.T, adapter locktest.Adapter, scenario string) locktest.
 	i := slices.IndexFunc(results, func(r locktest.Result) bool { return r.Scenario == scenario })
 	require.NotEqual(t, -1, i, "no scenario %s", scenario)
 	return results[i]
+}
+
+// problems returns the results that fail the caller's test.
+func problems(t *testing.T, adapter locktest.Adapter) []locktest.Result {
+	t.Helper()
+	results, err := locktest.Run(t, adapter)
+	require.NoError(t, err)
+	return slices.DeleteFunc(results, func(r locktest.Result) bool {
+		return r.Status == locktest.Passed || r.Status == locktest.Skipped
+	})
 }
 
 type lockFunc func(context.Context, locktest.Env) (locktest.Lock, error)

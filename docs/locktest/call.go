@@ -7,12 +7,35 @@ import (
 	"time"
 )
 
-// call is a call into the adapter. It runs on its own goroutine, because a fault may suspend it and
-// because it may block or panic.
-type call struct {
+// caller is a goroutine that calls into the adapter. A fault may suspend it, and a call may block
+// or panic, so it cannot be the scenario's goroutine. The caller that acquires a lock also releases
+// it, because some locks belong to a goroutine.
+type caller struct {
 	trial *trial
-	name  string
-	done  chan struct{}
+	queue chan func()
+}
+
+func (tr *trial) newCaller() *caller {
+	const backlog = 8 // Calls queue up behind one that blocks.
+	c := &caller{trial: tr, queue: make(chan func(), backlog)}
+	go func() {
+		for {
+			select {
+			case fn := <-c.queue:
+				fn()
+			case <-tr.ended:
+				return
+			}
+		}
+	}()
+	return c
+}
+
+// call is a call into the adapter.
+type call struct {
+	caller *caller
+	name   string
+	done   chan struct{}
 
 	// Valid once done is closed.
 	err   error
@@ -20,28 +43,30 @@ type call struct {
 }
 
 // start runs fn until it returns or blocks.
-func (tr *trial) start(name string, fn func() error) *call {
-	c := &call{trial: tr, name: name, done: make(chan struct{})}
-	go func() {
-		defer close(c.done)
-		returned := false
-		defer func() {
-			if value := recover(); value != nil {
-				c.crash = fmt.Sprintf("%s panicked: %v\n\n%s", name, value, debug.Stack())
-			} else if !returned {
-				c.crash = name + " called t.Fatal or runtime.Goexit; return an error instead"
-			}
-		}()
-		c.err = fn()
-		returned = true
-	}()
+func (c *caller) start(name string, fn func() error) *call {
+	call := &call{caller: c, name: name, done: make(chan struct{})}
+	c.queue <- func() { call.run(fn) }
 	synctest.Wait()
-	return c
+	return call
+}
+
+func (c *call) run(fn func() error) {
+	defer close(c.done)
+	returned := false
+	defer func() {
+		if value := recover(); value != nil {
+			c.crash = fmt.Sprintf("%s panicked: %v\n\n%s", c.name, value, debug.Stack())
+		} else if !returned {
+			c.crash = c.name + " called t.Fatal or runtime.Goexit; return an error instead"
+		}
+	}()
+	c.err = fn()
+	returned = true
 }
 
 // await waits for the call. It returns a description of the problem if the call blocks or panics.
 func (c *call) await() (problem string) {
-	timeout := 2*c.trial.ttl + time.Minute
+	timeout := 2*c.caller.trial.ttl + time.Minute
 	select {
 	case <-c.done:
 		synctest.Wait()
@@ -52,10 +77,21 @@ func (c *call) await() (problem string) {
 	}
 }
 
+// expectReturn waits for the call. If it blocks, that is a bug with the given cause.
+func (c *call) expectReturn(ifBlocked cause) {
+	problem := c.await()
+	select {
+	case <-c.done:
+		_ = c.result()
+	default:
+		c.caller.trial.fail(liveness, ifBlocked, problem)
+	}
+}
+
 // result waits for the call and returns its error. It ends the trial if the call blocks or panics.
 func (c *call) result() error {
 	if problem := c.await(); problem != "" {
-		c.trial.abort(problem)
+		c.caller.trial.abort(problem)
 	}
 	return c.err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
 
 	"example.com/redislock/docs/locktest"
 )
@@ -26,11 +27,81 @@ func TestNoFalseAlarms(t *testing.T) {
 		"counter":     {New: counterLock, Extends: true},
 		"hash":        {New: hashLock, Renews: true, ReportsLoss: true},
 	} {
-		for _, ttl := range []time.Duration{time.Second, 30 * time.Second, time.Hour} {
+		for _, ttl := range []time.Duration{100 * time.Millisecond, time.Second, 0, time.Hour} {
 			adapter.TTL = ttl
 			t.Run(fmt.Sprint(name, "/", ttl), func(t *testing.T) { locktest.Test(t, adapter) })
 		}
 	}
+}
+
+// Each of these locks is correct, but does something that locktest could mistake for a bug.
+func TestUnusualLocksPass(t *testing.T) {
+	for name, adapter := range map[string]locktest.Adapter{
+		"plain watchdog": parts{watch: keepRenewing}.adapter(),
+		"release retries until it succeeds": parts{release: func(h hold) error {
+			for h.release() != nil {
+				time.Sleep(time.Second)
+			}
+			return nil
+		}}.adapter(),
+		"one mutex for renewal and release": {New: serialisedLock, Renews: true},
+		"owned by a goroutine":              {New: stateless(goroutineOwnedLock)},
+		"fixed TTL":                         {New: fixedTTLLock, Renews: true, ReportsLoss: true},
+		"refuses a short TTL":               {New: minimumTTLLock, Renews: true, ReportsLoss: true},
+	} {
+		t.Run(name, func(t *testing.T) { locktest.Test(t, adapter) })
+	}
+}
+
+func TestThousandsOfRenewalsAreNotASpin(t *testing.T) {
+	frequent := parts{watch: func(h hold) {
+		for h.sleep(h.TTL / 700) {
+			h.Redis.PExpire(h.ctx, h.Name, h.TTL) // not a script, for speed
+		}
+	}}
+	assert.Equal(t, locktest.Passed, resultOf(t, frequent.adapter(), "WorkOutlivesTTL").Status)
+}
+
+func serialisedLock(env locktest.Env) locktest.TryLock {
+	var mu sync.Mutex
+	return parts{
+		watch: func(h hold) {
+			for h.sleep(h.TTL / 3) {
+				mu.Lock()
+				_ = h.renew(h.TTL)
+				mu.Unlock()
+			}
+		},
+		release: func(h hold) error {
+			mu.Lock()
+			defer mu.Unlock()
+			return h.release()
+		},
+		stopsLast: true,
+	}.new(env)
+}
+
+// goroutineOwnedLock can be released only by the goroutine that acquired it.
+func goroutineOwnedLock(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
+	owner := goroutineID()
+	return parts{release: func(h hold) error {
+		if goroutineID() != owner {
+			return errNotHeld
+		}
+		return h.release()
+	}}.new(env)(ctx)
+}
+
+func fixedTTLLock(env locktest.Env) locktest.TryLock {
+	env.TTL = 30 * time.Second
+	return hashLock(env)
+}
+
+func minimumTTLLock(env locktest.Env) locktest.TryLock {
+	if env.TTL < 10*time.Second {
+		return returning(errors.New("the TTL is too short")).New(env)
+	}
+	return hashLock(env)
 }
 
 // transactionLock uses no Lua: it releases with WATCH and MULTI, and rolls back a failed acquire.

@@ -1,4 +1,15 @@
 package locktest
 
+import "testing"
+
 // StallTimeout lets a test shorten the real-time limit.
 var StallTimeout = &stallTimeout
+
+// Summary returns what Test prints first.
+func Summary(t *testing.T, adapter Adapter) (string, error) {
+	findings, err := examine(t, adapter)
+	if err != nil {
+		return "", err
+	}
+	return summary(findings), nil
+}

@@ -3,24 +3,32 @@ package locktest
 import (
 	"context"
 	"net"
-	"sync/atomic"
+	"sync"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 )
 
-// maxWrites is far more than any scenario needs.
-const maxWrites = 2000
+// maxBurst is the number of requests that a process can send at one instant.
+const maxBurst = 200
 
 // link is the network path from one process to Redis.
 type link struct {
-	dropping atomic.Bool // requests vanish without an error, so the client has to time out
-	writes   atomic.Int64
+	trial *trial
+
+	mu       sync.Mutex
+	requests int        // dials and writes
+	instant  time.Time  // of the last request
+	burst    int        // requests at that instant
+	dropping bool       // writes vanish without an error, so the client has to time out
+	starved  []net.Conn // connections that await the reply to a dropped write
 }
 
 // configure routes a client's connections through the link.
 func (l *link) configure(opts *redis.Options) {
 	dial := opts.Dialer
 	opts.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		l.admit()
 		conn, err := dial(ctx, network, addr)
 		if err != nil {
 			return nil, err
@@ -29,18 +37,67 @@ func (l *link) configure(opts *redis.Options) {
 	}
 }
 
+// admit counts a request, and delays it if it ends a burst. Requests take no virtual time, so a
+// lock that retries without sleeping would otherwise stop the clock.
+func (l *link) admit() {
+	l.trial.progress.Add(1)
+	l.mu.Lock()
+	if now := time.Now(); now.After(l.instant) {
+		l.instant = now
+		l.burst = 0
+	}
+	l.requests++
+	l.burst++
+	spinning := l.burst > maxBurst
+	l.mu.Unlock()
+	if spinning {
+		time.Sleep(l.trial.tick())
+	}
+}
+
+// sent returns the number of requests so far.
+func (l *link) sent() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.requests
+}
+
+func (l *link) partition() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.dropping = true
+}
+
+// heal ends a partition. A client without a read timeout would still wait for its replies, so
+// those connections are closed.
+func (l *link) heal() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.dropping = false
+	for _, conn := range l.starved {
+		_ = conn.Close()
+	}
+	l.starved = nil
+}
+
+// drops reports whether a write to conn vanishes.
+func (l *link) drops(conn net.Conn) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.dropping {
+		l.starved = append(l.starved, conn)
+	}
+	return l.dropping
+}
+
 type linkConn struct {
 	net.Conn
 	link *link
 }
 
 func (c linkConn) Write(b []byte) (int, error) {
-	if c.link.writes.Add(1) > maxWrites {
-		// Commands take no virtual time, so a lock that retries without sleeping would spin
-		// forever. Parking it lets the call time out.
-		select {}
-	}
-	if c.link.dropping.Load() {
+	c.link.admit()
+	if c.link.drops(c.Conn) {
 		return len(b), nil
 	}
 	return c.Conn.Write(b)

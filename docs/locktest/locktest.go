@@ -1,5 +1,5 @@
-// Package locktest tests a single-node Redis lock built on go-redis for the bugs that the chapters
-// describe. Write an [Adapter] and call [Test].
+// Package locktest tests a single-node Redis lock for the bugs that the chapters describe. Write an
+// [Adapter] and call [Test].
 //
 // The scenarios run in virtual time against an embedded Redis. They know nothing about the lock's
 // keys or scripts: they inject a fault at each of its commands in turn, and then check who can
@@ -7,10 +7,10 @@
 package locktest
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 )
 
 // Status is the outcome of a scenario.
@@ -19,7 +19,7 @@ type Status string
 const (
 	Passed  Status = "passed"
 	Failed  Status = "failed"  // the lock has a bug
-	Skipped Status = "skipped" // the scenario does not apply to this lock
+	Skipped Status = "skipped" // the scenario does not apply, or its failure is accepted
 	Errored Status = "errored" // the scenario could not be carried out, so it proves nothing
 )
 
@@ -30,74 +30,99 @@ type Result struct {
 	Report   string // why it did not pass; for a failure, the timeline, the bug and its fix
 }
 
-// Test runs the scenarios and reports each one as a subtest of t.
-// It must not be called from within synctest.Test.
+// Test runs the scenarios and prints a verdict. Each scenario is a subtest of t, and each bug fails
+// one of them. Test must not be called from within synctest.Test.
 func Test(t *testing.T, adapter Adapter) {
 	t.Helper()
-	results, err := Run(t, adapter)
-	for _, result := range results {
-		t.Run(result.Scenario, func(t *testing.T) {
-			switch result.Status {
-			case Skipped:
+	findings, err := examine(t, adapter)
+	if err != nil {
+		t.Fatal(err)
+	}
+	fmt.Fprintln(t.Output(), summary(findings))
+	for _, f := range findings {
+		t.Run(f.scenario, func(t *testing.T) {
+			switch result := f.result(); {
+			case f.root != nil:
+				t.Skip("follows from " + f.root.scenario)
+			case result.Status == Skipped:
 				t.Skip(result.Report)
-			case Failed, Errored:
+			case result.Status != Passed:
 				fmt.Fprintln(t.Output(), result.Report)
 				t.Fail()
 			}
 		})
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
-// Run is like [Test], but returns the results instead of failing t. If the adapter is unusable, it
-// stops and returns an error together with the results so far.
+// Run is like [Test], but returns the results instead of failing t. They include the failures that
+// follow from another one. If no scenario can run, it returns an error.
 func Run(t *testing.T, adapter Adapter) ([]Result, error) {
-	adapter.TTL = cmp.Or(adapter.TTL, defaultTTL)
+	findings, err := examine(t, adapter)
+	var results []Result
+	for _, f := range findings {
+		results = append(results, f.result())
+	}
+	return results, err
+}
+
+// examine returns one finding for each scenario.
+func examine(t *testing.T, adapter Adapter) ([]finding, error) {
 	if err := adapter.validate(); err != nil {
 		return nil, fmt.Errorf("locktest: %w", err)
 	}
-	var results []Result
-	for i, s := range scenarios {
-		result, err := s.check(t, adapter)
-		if err != nil {
-			return results, fmt.Errorf("locktest: %s: %w", s.name, err)
-		}
-		// The first scenario injects no fault, so all the others would only repeat its error.
-		if i == 0 && result.Status == Errored {
-			return nil, fmt.Errorf("locktest: the adapter does not work:\n%s", result.Report)
-		}
-		results = append(results, result)
+	first := scenarios[0].check(t, adapter)
+	if first.severity == inconclusive {
+		return nil, fmt.Errorf("locktest: the lock or its adapter fails without any fault:\n%s",
+			first.evidence)
 	}
-	return results, nil
+	findings := []finding{first}
+	for _, s := range scenarios[1:] {
+		if first.severity >= liveness {
+			reason := blockedBy(first)
+			findings = append(findings, finding{scenario: s.name, severity: notRun, evidence: reason})
+			continue
+		}
+		findings = append(findings, s.check(t, adapter))
+	}
+	linkRootCauses(findings)
+	return findings, nil
 }
 
-// maxFaultedCommands limits the trials of one scenario, because a lock with a watchdog never stops
+// check returns the scenario's most severe finding.
+func (s scenario) check(t *testing.T, adapter Adapter) finding {
+	if slices.Contains(adapter.Skip, s.name) {
+		return finding{scenario: s.name, severity: notRun, evidence: "listed in Adapter.Skip"}
+	}
+	if !adapter.declares(s.needs) {
+		reason := "needs Adapter." + string(s.needs)
+		return finding{scenario: s.name, severity: notRun, evidence: reason}
+	}
+	var worst finding
+	for _, ttl := range s.ttls(adapter) {
+		for _, script := range s.scripts {
+			if worst.severity < inconclusive {
+				worst = worse(worst, script.explore(t, adapter, ttl))
+			}
+		}
+	}
+	worst.scenario = s.name
+	return worst
+}
+
+// maxFaultedCommands limits the trials of one script, because a lock with a watchdog never stops
 // sending commands.
 const maxFaultedCommands = 12
 
-// check runs the scenario with its fault at the lock's first command, then at the second, and so
-// on until a trial does not pass or the lock sends no further command.
-func (s scenario) check(t *testing.T, adapter Adapter) (Result, error) {
-	if slices.Contains(adapter.Skip, s.name) {
-		return s.result(Skipped, "listed in Adapter.Skip"), nil
-	}
-	if s.needs != "" && !adapter.declares(s.needs) {
-		return s.result(Skipped, "needs Adapter."+string(s.needs)), nil
-	}
+// explore runs the script with its fault at the lock's first command, then at the second, and so
+// on until the lock has a serious problem or sends no further command.
+func (s script) explore(t *testing.T, adapter Adapter, ttl time.Duration) finding {
+	var worst finding
 	for position := 1; position <= maxFaultedCommands; position++ {
-		tr := newTrial(s, adapter, position)
-		if err := tr.run(t); err != nil {
-			return Result{}, err
-		}
-		if tr.result.Status != Passed || !tr.faultFired {
-			return tr.result, nil
+		tr := newTrial(adapter, ttl, position)
+		worst = worse(worst, tr.run(t, s))
+		if worst.severity >= inconclusive || !tr.faultFired.Load() {
+			break
 		}
 	}
-	return s.result(Passed, ""), nil
-}
-
-func (s scenario) result(status Status, report string) Result {
-	return Result{Scenario: s.name, Status: status, Report: report}
+	return worst
 }

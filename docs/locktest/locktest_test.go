@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -47,16 +48,40 @@ func returning(err error) locktest.Adapter {
 	return locktest.Adapter{New: stateless(tryLock)}
 }
 
-func TestUnusableAdapter(t *testing.T) {
-	tickForever := func() {
-		for range time.Tick(time.Second) {
-		}
+func tickForever() {
+	for range time.Tick(time.Second) {
 	}
+}
+
+// clientInGlobal returns an Adapter.New whose processes all use the client of the last one.
+func clientInGlobal() func(locktest.Env) locktest.TryLock {
+	var global locktest.Env
+	return func(env locktest.Env) locktest.TryLock {
+		global = env
+		return func(ctx context.Context) (locktest.Lock, error) { return counterLock(global)(ctx) }
+	}
+}
+
+// bypassingEnv returns an Adapter.New for a lock that works without the simulated Redis.
+func bypassingEnv() func(locktest.Env) locktest.TryLock {
+	var held atomic.Bool
+	return stateless(func(context.Context, locktest.Env) (locktest.Lock, error) {
+		if held.Swap(true) {
+			return locktest.Lock{}, errBusy
+		}
+		return locktest.Lock{Unlock: func(context.Context) error {
+			held.Store(false)
+			return nil
+		}}, nil
+	})
+}
+
+func TestUnusableAdapter(t *testing.T) {
 	for want, adapter := range map[string]locktest.Adapter{
 		"Adapter.New is nil":       {},
 		"Adapter.New returned nil": {New: func(locktest.Env) locktest.TryLock { return nil }},
 		"Adapter.New panicked":     {New: func(locktest.Env) locktest.TryLock { panic("boom") }},
-		"at least 1s":              {New: counterLock, TTL: 30},
+		"at least 100ms":           {New: counterLock, TTL: 30},
 		`no scenario "Typo"`:       {New: counterLock, Skip: []string{"Typo"}},
 		"Lock.Lost is nil":         {New: counterLock, ReportsLoss: true},
 		"Lock.Reenter is nil":      {New: counterLock, Reentrant: true},
@@ -66,9 +91,15 @@ func TestUnusableAdapter(t *testing.T) {
 		"TryLock panicked: boom":   calling(func() { panic("boom") }),
 		"TryLock called t.Fatal":   calling(runtime.Goexit),
 		"TryLock blocks":           calling(tickForever),
-		"goroutine leak":           calling(func() { go tickForever() }),
-		"must not wait":            retrying(time.Second),
-		"did not return within":    retrying(0),
+		"TryLock panicked: in do": {New: func(locktest.Env) locktest.TryLock {
+			return locktest.FromDo(func(context.Context, func(context.Context) error) error {
+				panic("in do")
+			})
+		}},
+		"share one client":    {New: clientInGlobal()},
+		"through neither":     {New: bypassingEnv()},
+		"must not wait":       retrying(time.Second),
+		"wait for the holder": retrying(0),
 	} {
 		t.Run(want, func(t *testing.T) {
 			_, err := locktest.Run(t, adapter)
@@ -77,12 +108,29 @@ func TestUnusableAdapter(t *testing.T) {
 	}
 }
 
-func TestStalledSimulation(t *testing.T) {
+func TestStallCostsOneScenario(t *testing.T) {
 	defer func(old time.Duration) { *locktest.StallTimeout = old }(*locktest.StallTimeout)
 	*locktest.StallTimeout = time.Second
 	outsideBubble := make(chan struct{})
-	_, err := locktest.Run(t, calling(func() { <-outsideBubble }))
-	assert.ErrorContains(t, err, "virtual time cannot advance")
+	stallsOnError := parts{acquire: func(h hold) error {
+		err := h.acquire()
+		if redis.HasErrorPrefix(err, "OOM") {
+			<-outsideBubble
+		}
+		return err
+	}}
+	found := problems(t, stallsOnError.adapter())
+	require.Len(t, found, 1)
+	assert.Equal(t, "RedisRejectsCommands", found[0].Scenario)
+	assert.Equal(t, locktest.Errored, found[0].Status)
+	assert.Contains(t, found[0].Report, "virtual time cannot advance")
+	assert.Contains(t, found[0].Report, t.Name(), "the stack shows where the lock is blocked")
+}
+
+func TestLeakShowsTheGoroutine(t *testing.T) {
+	result := resultOf(t, calling(func() { go tickForever() }), "MutualExclusion")
+	assert.Equal(t, locktest.Failed, result.Status)
+	assert.Regexp(t, `(?s)goroutine leak.*tickForever`, result.Report)
 }
 
 func TestFaultThatNeverFiresIsAnError(t *testing.T) {
@@ -138,6 +186,8 @@ func TestBugFailsTheCallersTest(t *testing.T) {
 	require.Error(t, err)
 	assert.Contains(t, string(out), "--- FAIL: "+t.Name()+"/PauseDuringRelease")
 	assert.Contains(t, string(out), "chapter 03-safe-release")
+	assert.Contains(t, string(out), "verdict: unsafe")
+	assert.NotContains(t, string(out), "LostReleaseReply", "it follows from PauseDuringRelease")
 	assert.Contains(t, string(out), "failed to dial", "go-redis's logger must stay enabled")
 }
 

@@ -1,155 +1,74 @@
 package locktest
 
-// scenario is a sequence of actions and faults that exposes one bug.
+import "time"
+
+// scenario is a kind of fault, and what a lock must guarantee in spite of it.
 type scenario struct {
-	name    string
-	steps   func(*trial)
-	needs   capability // empty if the scenario applies to every lock
-	bug     string     // the usual cause of a failure
-	chapter string     // the chapter that fixes it
+	name     string
+	needs    capability // empty if the scenario applies to every lock
+	scripts  []script   // each runs in trials of its own
+	shortTTL bool       // also run with shortTTL, unless the adapter has a TTL
 }
 
+// script is a sequence of actions, faults and checks.
+type script func(*trial)
+
+func newScenario(name string, needs capability, scripts ...script) scenario {
+	return scenario{name: name, needs: needs, scripts: scripts}
+}
+
+// The first scenario injects no fault, and all the others depend on it.
 var scenarios = []scenario{
+	newScenario("MutualExclusion", anyLock, mutualExclusion),
+	newScenario("PauseDuringAcquire", anyLock, pauseDuringAcquire, pauseDuringTakeover),
+	newScenario("RedisDown", anyLock, redisDown),
+	newScenario("RedisRejectsCommands", anyLock, redisRejectsCommands),
+	newScenario("ScriptCacheLost", anyLock, scriptCacheLost),
+	newScenario("CrashDuringAcquire", anyLock, crashAfterAcquire, crashDuringAcquire),
+	newScenario("LateRelease", anyLock, lateRelease),
+	newScenario("TokenReuse", anyLock, tokenReuse, secondCaller),
+	newScenario("PauseDuringRelease", anyLock, pauseDuringRelease),
+	newScenario("LostAcquireReply", anyLock, lostAcquireReply),
+	newScenario("LostReleaseReply", anyLock, lostReleaseReply),
+	newScenario("FailedRelease", anyLock, failedRelease),
+	newScenario("CancelledBeforeRelease", anyLock, cancelledBeforeRelease),
+	newScenario("CancelledDuringAcquire", anyLock, cancelledDuringAcquire),
+	newScenario("LateExtend", extends, lateExtend),
+	newScenario("ExtendWithNegativeTTL", extends, extendWithNegativeTTL),
+	newScenario("WorkOutlivesTTL", renews, workOutlivesTTL, secondWorkOutlivesTTL),
+	newScenario("CrashAfterRenewal", renews, crashAfterRenewal),
+	newScenario("FailedRenewal", renews, failedRenewal),
+	newScenario("CancelledWhileHolding", renews, cancelledWhileHolding),
+	newScenario("LateRenewal", renews, lateRenewal),
+	newScenario("ReleaseAfterLoss", renews, releaseAfterLoss),
+	newScenario("WatchdogReuse", renews, watchdogReuse),
+	newScenario("LostKey", reportsLoss, lostKey),
 	{
-		name:    "MutualExclusion",
-		steps:   mutualExclusion,
-		bug:     "the acquire does not exclude others, or the release has no effect",
-		chapter: "01-naive-setnx",
+		name:     "PartitionedHolder",
+		needs:    reportsLoss,
+		scripts:  []script{partitionedHolder},
+		shortTTL: true,
 	},
-	{
-		name:    "PauseDuringAcquire",
-		steps:   pauseDuringAcquire,
-		bug:     "check-then-act race: the acquire is not atomic",
-		chapter: "01-naive-setnx",
-	},
-	{
-		name:    "RedisDown",
-		steps:   redisDown,
-		bug:     "fail-open: a connection error is treated as success",
-		chapter: "01-naive-setnx",
-	},
-	{
-		name:    "RedisRejectsCommands",
-		steps:   redisRejectsCommands,
-		bug:     "fail-open: an error reply is treated as success",
-		chapter: "01-naive-setnx",
-	},
-	{
-		name:    "CrashDuringAcquire",
-		steps:   crashDuringAcquire,
-		bug:     "the TTL is missing, too long, or set by a second command",
-		chapter: "02-set-nx-px",
-	},
-	{
-		name:    "LateRelease",
-		steps:   lateRelease,
-		bug:     "the release does not check a unique token",
-		chapter: "02-set-nx-px",
-	},
-	{
-		name:    "TokenReuse",
-		steps:   tokenReuse,
-		bug:     "two acquisitions in one process share a token",
-		chapter: "02-set-nx-px",
-	},
-	{
-		name:    "PauseDuringRelease",
-		steps:   pauseDuringRelease,
-		bug:     "the token check and the delete are not atomic",
-		chapter: "03-safe-release",
-	},
-	{
-		name:    "LostAcquireReply",
-		steps:   lostAcquireReply,
-		bug:     "a retried acquire does not recognise its own token",
-		chapter: "03-safe-release",
-	},
-	{
-		name:    "LostReleaseReply",
-		steps:   lostReleaseReply,
-		bug:     "the release is not idempotent",
-		chapter: "03-safe-release",
-	},
-	{
-		name:    "CancelledBeforeRelease",
-		steps:   cancelledBeforeRelease,
-		bug:     "the release uses the caller's cancelled context",
-		chapter: "03-safe-release",
-	},
-	{
-		name:    "CancelledDuringAcquire",
-		steps:   cancelledDuringAcquire,
-		bug:     "an abandoned acquire is not rolled back",
-		chapter: "04-watchdog",
-	},
-	{
-		name:    "LateExtend",
-		steps:   lateExtend,
-		needs:   extends,
-		bug:     "Extend does not check the token atomically",
-		chapter: "04-watchdog",
-	},
-	{
-		name:    "ExtendWithNegativeTTL",
-		steps:   extendWithNegativeTTL,
-		needs:   extends,
-		bug:     "a negative TTL reaches PEXPIRE, which deletes the key",
-		chapter: "04-watchdog",
-	},
-	{
-		name:    "WorkOutlivesTTL",
-		steps:   workOutlivesTTL,
-		needs:   renews,
-		bug:     "the watchdog does not keep the key alive",
-		chapter: "04-watchdog",
-	},
-	{
-		name:    "LateRenewal",
-		steps:   lateRenewal,
-		needs:   renews,
-		bug:     "the renewal does not check the token atomically",
-		chapter: "04-watchdog",
-	},
-	{
-		name:    "WatchdogReuse",
-		steps:   watchdogReuse,
-		needs:   renews,
-		bug:     "a late release stops a newer acquisition's watchdog",
-		chapter: "04-watchdog",
-	},
-	{
-		name:    "LostKey",
-		steps:   lostKey,
-		needs:   reportsLoss,
-		bug:     "a failed renewal is not reported to the holder",
-		chapter: "04-watchdog",
-	},
-	{
-		name:    "PartitionedHolder",
-		steps:   partitionedHolder,
-		needs:   reportsLoss,
-		bug:     "the holder's deadline is missing, too late, or blocked by I/O",
-		chapter: "04-watchdog",
-	},
-	{
-		name:    "SlowReply",
-		steps:   slowReply,
-		needs:   reportsLoss,
-		bug:     "the deadline does not count from when the command was sent",
-		chapter: "04-watchdog",
-	},
-	{
-		name:    "Reentry",
-		steps:   reentry,
-		needs:   reentrant,
-		bug:     "the lock does not track its owner and the nesting depth",
-		chapter: "05-reentrant",
-	},
-	{
-		name:    "LateReentry",
-		steps:   lateReentry,
-		needs:   reentrant,
-		bug:     "reentry trusts local state without checking Redis",
-		chapter: "05-reentrant",
-	},
+	newScenario("SlowReply", reportsLoss, slowReply),
+	newScenario("Reentry", reentrant, reentry),
+	newScenario("LateReentry", reentrant, lateReentry),
+}
+
+const (
+	defaultTTL = 30 * time.Second
+
+	// shortTTL expires before a client with default timeouts gives up on a request. At the default
+	// TTL, that error can hide that the holder has no deadline of its own.
+	shortTTL = 3 * time.Second
+)
+
+// ttls returns the TTLs that the scenario runs with.
+func (s scenario) ttls(adapter Adapter) []time.Duration {
+	switch {
+	case adapter.TTL != 0:
+		return []time.Duration{adapter.TTL}
+	case s.shortTTL:
+		return []time.Duration{defaultTTL, shortTTL}
+	}
+	return []time.Duration{defaultTTL}
 }

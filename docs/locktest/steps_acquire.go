@@ -1,92 +1,144 @@
 package locktest
 
+import "example.com/redislock/internal/sim"
+
 func mutualExclusion(tr *trial) {
+	sentByOthers := tr.b.link.sent() + tr.c.link.sent()
 	held := tr.a.acquire()
+	if held.local && tr.b.link.sent()+tr.c.link.sent() > sentByOthers {
+		tr.abort(sharedClient)
+	}
+	sent := tr.a.link.sent()
 	tr.sleep(tr.ttl / 2) // long enough to expose a TTL in the wrong unit
-	tr.b.expectBusy(tr.a)
+	renewed := tr.a.link.sent() > sent
+	tr.b.expectBusy(tr.a, whyNotExclusive(tr, held, renewed))
 	tr.a.release(held)
-	tr.b.expectFree()
-	// If the first refusal damages the holder's key, the second attempt succeeds.
-	tr.a.expectBusy(tr.b)
-	tr.c.expectBusy(tr.b)
+	tr.b.expectFree(ineffectiveRelease)
+	if held.local {
+		tr.abort("the lock sends its commands through neither Env.Redis nor Env.Dial")
+	}
+	if tr.b.link.sent() == 0 {
+		tr.abort(sharedClient)
+	}
+	tr.a.expectBusy(tr.b, notExclusive)
+	tr.c.expectBusy(tr.b, refusalDeletes)
+}
+
+const sharedClient = "the simulated processes share one client\n" +
+	"If it is in a global variable, assign it at the start of every call, not in Adapter.New."
+
+// whyNotExclusive returns the likely cause if another client can acquire A's lock now.
+func whyNotExclusive(tr *trial, held *attempt, renewed bool) cause {
+	keyIsGone := tr.happened(func(e sim.Event) bool { return e.Before == "A" && e.After == "" })
+	switch {
+	case held.local:
+		return noCommand
+	case keyIsGone && renewed:
+		return noRenewal
+	case keyIsGone:
+		return ttlTooShort
+	}
+	return notExclusive
 }
 
 func pauseDuringAcquire(tr *trial) {
 	tr.a.PauseBefore(tr.faultPoint())
-	attempt := tr.a.startAcquire(tr.a.tryLock)
-	tr.awaitFault(attempt.done)
+	attempt := tr.a.startAcquire()
+	tr.awaitFaultIn(attempt.call)
 	overtaken := tr.b.tryAcquire()
 	tr.a.Resume()
 	if attempt.acquired() && overtaken {
-		tr.fail(safety, "A acquires the lock while B holds it")
+		tr.fail(safety, acquireRace, "A acquires the lock while B holds it")
 	}
+}
+
+// pauseDuringTakeover is the same race for a crashed holder's lock. A lock that stores its deadline
+// in the value has separate code for that.
+func pauseDuringTakeover(tr *trial) {
+	tr.c.acquire()
+	tr.c.Crash()
+	tr.outlastTTL()
+	pauseDuringAcquire(tr)
 }
 
 func redisDown(tr *trial) {
 	tr.redis.Crash()
+	defer tr.redis.Restart()
 	expectFailClosed(tr)
 }
 
 func redisRejectsCommands(tr *trial) {
 	tr.redis.FailCommands("OOM command not allowed")
+	defer tr.redis.Recover()
 	expectFailClosed(tr)
 }
 
 func expectFailClosed(tr *trial) {
-	if tr.a.startAcquire(tr.a.tryLock).acquired() {
-		tr.fail(safety, "A acquires the lock although Redis has not stored it")
+	attempt := tr.a.startAcquire()
+	attempt.expectReturn(retriesForever)
+	if attempt.acquired() {
+		tr.fail(safety, failsOpen, "A acquires the lock although Redis has not stored it")
 	}
+}
+
+func crashAfterAcquire(tr *trial) {
+	tr.a.acquire()
+	tr.a.Crash()
+	tr.outlastTTL()
+	tr.b.expectFree(ttlTooLong)
 }
 
 func crashDuringAcquire(tr *trial) {
 	tr.a.CrashAfter(tr.faultPoint())
-	tr.awaitFault(tr.a.startAcquire(tr.a.tryLock).done)
+	tr.awaitFaultIn(tr.a.startAcquire().call)
 	tr.outlastTTL()
-	tr.b.expectFree()
+	tr.b.expectFree(ttlSetLater)
 }
 
 func lostAcquireReply(tr *trial) {
 	tr.a.LoseReply(tr.faultPoint(), 1)
-	attempt := tr.a.startAcquire(tr.a.tryLock)
-	tr.awaitFault(attempt.done)
-	if attempt.acquired() {
-		tr.b.expectBusy(tr.a)
-		tr.a.release(attempt) // One release is not enough if the retry was counted as a reentry.
+	attempt := tr.a.startAcquire()
+	tr.awaitFaultIn(attempt.call)
+	if !attempt.acquired() {
+		tr.b.expectFreeAtOnce(orphanedKey)
+		return
 	}
-	tr.b.expectFree()
+	tr.b.expectBusy(tr.a, failsOpen)
+	tr.a.release(attempt)
+	tr.b.expectFreeAtOnce(countedTwice)
 }
 
 func cancelledDuringAcquire(tr *trial) {
 	tr.a.PauseAfter(tr.faultPoint())
-	attempt := tr.a.startAcquire(tr.a.tryLock)
-	tr.awaitFault(attempt.done)
+	attempt := tr.a.startAcquire()
+	tr.awaitFaultIn(attempt.call)
 	tr.a.cancelContext()
 	tr.sleep(tr.tick() / 10)
 	tr.a.Resume()
 	if !attempt.acquired() {
-		tr.b.expectFree()
+		tr.b.expectFreeAtOnce(abandonedKey)
 	}
 }
 
 func reentry(tr *trial) {
 	outer := tr.a.acquire()
-	inner := tr.a.startAcquire(outer.lock.Reenter)
+	inner := tr.a.startReenter(outer)
 	if !inner.acquired() {
-		tr.fail(liveness, "A is blocked by its own lock")
+		tr.fail(liveness, noReentry, "A is blocked by its own lock")
 	}
 	tr.a.release(inner)
-	tr.b.expectBusy(tr.a)
+	tr.b.expectBusy(tr.a, noReentry)
 	tr.a.release(outer)
-	tr.b.expectFree()
+	tr.b.expectFree(noReentry)
 }
 
 func lateReentry(tr *trial) {
 	outer := tr.a.acquire()
 	tr.a.dropRequests()
 	tr.outlastTTL()
-	tr.b.acquire()
+	tr.b.acquireExpired()
 	tr.a.reconnect()
-	if tr.a.startAcquire(outer.lock.Reenter).acquired() {
-		tr.fail(safety, "A reenters the lock while B holds it")
+	if tr.a.startReenter(outer).acquired() {
+		tr.fail(safety, localReentry, "A reenters the lock while B holds it")
 	}
 }

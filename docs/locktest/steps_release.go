@@ -4,30 +4,45 @@ func lateRelease(tr *trial) {
 	stale := tr.a.acquire()
 	tr.mustTakeOver(tr.b)
 	tr.a.release(stale)
-	tr.c.expectBusy(tr.b)
+	tr.c.expectBusy(tr.b, uncheckedRelease)
 }
 
-// tokenReuse is a late release in which both holders are in the same process.
+// tokenReuse is a late release in which both holders are in the same process. They even run on the
+// same goroutine, as two jobs of a worker do, unless that could make them one reentrant owner.
 func tokenReuse(tr *trial) {
 	stale := tr.a.acquire()
-	if !tr.takeOver(tr.a) {
-		tr.b.acquire() // proves that the key has expired, so the refusal was local
-		tr.stop(Skipped, "the lock allows only one acquisition at a time in each process")
+	worker := stale.caller
+	if tr.adapter.Reentrant {
+		worker = tr.newCaller()
+	}
+	if !tr.takeOver(tr.a, worker).acquired() {
+		tr.b.acquireExpired() // proves that the refusal was local
+		const reason = "the lock allows only one acquisition at a time in each process"
+		tr.stop(finding{severity: notRun, evidence: reason})
 	}
 	tr.a.release(stale)
-	tr.b.expectBusy(tr.a)
+	tr.b.expectBusy(tr.a, sharedToken)
+}
+
+// secondCaller checks that a refused attempt does not disturb a holder in the same process.
+func secondCaller(tr *trial) {
+	held := tr.a.acquire()
+	if tr.a.tryAcquire() {
+		tr.fail(safety, sharedToken, "two callers in A hold the lock")
+	}
+	tr.a.release(held)
+	tr.b.expectFree(sharedToken)
 }
 
 func pauseDuringRelease(tr *trial) {
 	held := tr.a.acquire()
 	tr.a.PauseBefore(tr.faultPoint())
 	release := tr.a.startRelease(held)
-	tr.awaitFault(release.done)
-	tr.outlastTTL()
-	tr.b.acquire()
+	tr.awaitFaultIn(release)
+	tr.mustTakeOver(tr.b)
 	tr.a.Resume()
 	_ = release.result()
-	tr.c.expectBusy(tr.b)
+	tr.c.expectBusy(tr.b, releaseRace)
 }
 
 // lostReleaseReply lets B acquire the lock between A's release and go-redis's retry of it.
@@ -36,18 +51,40 @@ func lostReleaseReply(tr *trial) {
 	tr.a.LoseReply(tr.faultPoint(), 1)
 	tr.a.PauseAfter(tr.faultPoint())
 	release := tr.a.startRelease(held)
-	tr.awaitFault(release.done)
+	tr.awaitFaultIn(release)
 	deleted := tr.b.tryAcquire() // false if the fault hit a command before the delete
 	tr.a.Resume()
 	_ = release.result()
 	if deleted {
-		tr.c.expectBusy(tr.b)
+		tr.c.expectBusy(tr.b, resentRelease)
 	}
+}
+
+// failedRelease rejects A's release. A has left all the same, so its key must expire.
+func failedRelease(tr *trial) {
+	held := tr.a.acquire()
+	tr.redis.FailCommands(outage)
+	release := tr.a.startRelease(held)
+	tr.redis.Recover()
+	_ = release.result()
+	tr.outlastTTL()
+	tr.b.expectFree(watchdogSurvives)
+}
+
+// outage is an error that no client retries by itself.
+const outage = "ERR unavailable"
+
+// scriptCacheLost empties the cache that EVALSHA relies on, as a restart or a failover does.
+func scriptCacheLost(tr *trial) {
+	held := tr.a.acquire()
+	tr.redis.FlushScripts()
+	tr.a.release(held)
+	tr.b.expectFree(scriptNotLoaded)
 }
 
 func cancelledBeforeRelease(tr *trial) {
 	held := tr.a.acquire()
 	tr.a.cancelContext()
 	tr.a.release(held)
-	tr.b.expectFree()
+	tr.b.expectFreeAtOnce(cancelledRelease)
 }

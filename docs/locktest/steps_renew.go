@@ -1,6 +1,10 @@
 package locktest
 
-import "time"
+import (
+	"time"
+
+	"example.com/redislock/internal/sim"
+)
 
 func lateExtend(tr *trial) {
 	held := tr.a.acquire()
@@ -9,11 +13,11 @@ func lateExtend(tr *trial) {
 	}
 	tr.a.PauseBefore(tr.faultPoint())
 	extend := tr.a.startExtend(held, tr.ttl)
-	tr.awaitFault(extend.done)
-	expectNoForeignRenewal(tr)
+	tr.awaitFaultIn(extend)
+	expectNoForeignRenewal(tr, uncheckedExtend)
 	// At a later position, the key may have been extended before the pause.
 	if extend.result() == nil && tr.position == 1 {
-		tr.fail(safety, "A's Extend reported success while B held the lock")
+		tr.fail(safety, ignoredExtendReply, "A's Extend reported success while B held the lock")
 	}
 }
 
@@ -21,27 +25,32 @@ func lateRenewal(tr *trial) {
 	tr.a.acquire()
 	tr.a.PauseBefore(tr.faultPoint())
 	tr.awaitBackgroundFault()
-	expectNoForeignRenewal(tr)
+	expectNoForeignRenewal(tr, uncheckedRenewal)
 }
 
 // expectNoForeignRenewal resumes a paused A while B holds the lock. B has crashed by then, so its
 // key outlives the TTL only if A renews it.
-func expectNoForeignRenewal(tr *trial) {
+func expectNoForeignRenewal(tr *trial, c cause) {
 	tr.outlastTTL()
-	tr.b.acquire()
+	tr.b.acquireExpired()
 	tr.b.Crash()
 	tr.sleep(tr.ttl / 2)
 	tr.a.Resume()
 	tr.sleep(tr.ttl * 2 / 3)
-	if !tr.c.tryAcquire() {
-		tr.fail(safety, "A renewed a key that belonged to B")
+	at := tr.c.try(tr.newCaller())
+	longTTL := func(e sim.Event) bool { return e.Client == "B" && e.TTL > tr.expiryTime() }
+	if tr.happened(longTTL) {
+		tr.c.requireExpired(at) // B's key would have survived without A.
+	}
+	if !at.acquired() {
+		tr.fail(safety, c, "A renewed a key that belonged to B")
 	}
 }
 
 func extendWithNegativeTTL(tr *trial) {
 	held := tr.a.acquire()
 	if tr.a.startExtend(held, -time.Second).result() == nil {
-		tr.b.expectBusy(tr.a)
+		tr.b.expectBusy(tr.a, negativeTTL)
 	}
 }
 
@@ -49,57 +58,60 @@ func workOutlivesTTL(tr *trial) {
 	tr.a.acquire()
 	for range 3 {
 		tr.sleep(tr.ttl)
-		tr.b.expectBusy(tr.a)
+		tr.b.expectBusy(tr.a, noRenewal)
 	}
+}
+
+func secondWorkOutlivesTTL(tr *trial) {
+	tr.a.release(tr.a.acquire())
+	tr.a.acquire()
+	tr.outlastTTL()
+	tr.b.expectBusy(tr.a, watchdogRunsOnce)
+}
+
+func crashAfterRenewal(tr *trial) {
+	tr.a.acquire()
+	tr.sleep(tr.ttl + tr.tick()/2) // not at the instant of a renewal
+	tr.a.Crash()
+	tr.outlastTTL()
+	tr.b.expectFree(renewalTooLong)
+}
+
+// failedRenewal rejects one renewal. A must try again or be told. A retry that comes too late is
+// not a bug, because a longer outage would defeat any interval.
+func failedRenewal(tr *trial) {
+	held := tr.a.acquire()
+	tr.a.PauseBefore(tr.faultPoint())
+	tr.awaitBackgroundFault()
+	sent := tr.a.link.sent()
+	tr.redis.FailCommands(outage)
+	tr.a.Resume()
+	tr.redis.Recover()
+	if !tr.a.awaitLoss(held, tr.expiryTime()) && tr.a.link.sent() == sent {
+		tr.b.expectBusy(tr.a, watchdogGivesUp)
+	}
+}
+
+// cancelledWhileHolding ends the acquire's context, as a timeout for the acquire would. A must keep
+// the lock or be told.
+func cancelledWhileHolding(tr *trial) {
+	held := tr.a.acquire()
+	tr.a.cancelContext()
+	if !tr.a.awaitLoss(held, tr.expiryTime()) {
+		tr.b.expectBusy(tr.a, watchdogBoundToContext)
+	}
+}
+
+// releaseAfterLoss releases the lock after the watchdog has had time to notice that it is lost.
+func releaseAfterLoss(tr *trial) {
+	held := tr.a.acquire()
+	tr.mustTakeOver(tr.b)
+	tr.sleep(tr.ttl)
+	tr.a.startRelease(held).expectReturn(blockedRelease)
 }
 
 func watchdogReuse(tr *trial) {
 	tokenReuse(tr)
 	tr.outlastTTL()
-	tr.b.expectBusy(tr.a)
-}
-
-func lostKey(tr *trial) {
-	held := tr.a.acquire()
-	if tr.a.awaitLoss(held, tr.ttl/2) {
-		tr.abort("Lock.Lost is closed although A holds the lock and nothing has failed")
-	}
-	tr.mustTakeOver(tr.b)
-	if !tr.a.awaitLoss(held, tr.ttl) {
-		tr.a.note("keeps working")
-		tr.fail(safety, "a full TTL after losing its key, A has not been told")
-	}
-}
-
-func partitionedHolder(tr *trial) {
-	held := tr.a.acquire()
-	tr.sleep(tr.ttl * 2 / 5)
-	tr.a.dropRequests()
-	expectLossBeforeExpiry(tr, held)
-}
-
-// slowReply delays the reply to an acquire or a renewal, and lets no later command through.
-func slowReply(tr *trial) {
-	tr.a.PauseAfter(tr.faultPoint())
-	attempt := tr.a.startAcquire(tr.a.tryLock)
-	tr.awaitBackgroundFault()
-	tr.sleep(2 * tr.tick())
-	tr.a.dropRequests()
-	tr.a.Resume()
-	if attempt.acquired() {
-		expectLossBeforeExpiry(tr, attempt)
-	}
-}
-
-// expectLossBeforeExpiry has B try the lock at the instant when A is told to stop.
-func expectLossBeforeExpiry(tr *trial, held *attempt) {
-	if !tr.a.awaitLoss(held, 2*tr.ttl) {
-		tr.b.acquire()
-		tr.fail(safety, "B acquires the lock, and A has not been told to stop")
-	}
-	told := time.Now()
-	// If B retries for a while, it may rightly succeed at a later instant.
-	if tr.b.startAcquire(tr.b.tryLock).acquired() && time.Since(told) == 0 {
-		tr.fail(safety, "A's key had already expired when A was told to stop")
-	}
+	tr.b.expectBusy(tr.a, sharedWatchdog)
 }

@@ -1,0 +1,126 @@
+package locktest
+
+// cause is the likely bug behind a finding.
+type cause struct {
+	bug     string
+	fix     fix
+	follows []cause // causes that explain this one, if the lock has them too
+}
+
+// fix is a function in a chapter's lock.go. The zero value means that no chapter has the fix.
+type fix struct{ chapter, function string }
+
+var (
+	acquire02    = fix{"02-set-nx-px", "Acquire"}
+	retry02      = fix{"02-set-nx-px", "retry"}
+	acquire03    = fix{"03-safe-release", "Acquire"}
+	release03    = fix{"03-safe-release", "Release"}
+	do03         = fix{"03-safe-release", "Do"}
+	renew04      = fix{"04-watchdog", "Renew"}
+	validUntil04 = fix{"04-watchdog", "validUntil"}
+	watch04      = fix{"04-watchdog", "Watch"}
+	do04         = fix{"04-watchdog", "Do"}
+	acquire05    = fix{"05-reentrant", "Acquire"}
+)
+
+func newCause(fix fix, bug string, follows ...cause) cause {
+	return cause{bug: bug, fix: fix, follows: follows}
+}
+
+// Bugs in the acquire.
+var (
+	notExclusive = newCause(acquire02,
+		"the acquire overwrites the holder's key, or its reply is ignored")
+	noCommand = newCause(acquire02,
+		"the acquire reports success without sending a command")
+	ttlTooShort = newCause(acquire02,
+		"the TTL is too short: check its unit, or set Adapter.TTL if it is fixed")
+	ttlTooLong = newCause(acquire02,
+		"the TTL is missing or too long: check its unit, or set Adapter.TTL if it is fixed")
+	ttlSetLater = newCause(acquire02,
+		"the TTL is set by a second command")
+	acquireRace = newCause(acquire02,
+		"check-then-act race: the acquire is not atomic")
+	failsOpen = newCause(acquire02,
+		"fail-open: an error is treated as success")
+	retriesForever = newCause(retry02,
+		"the acquire retries errors without limit")
+	refusalDeletes = newCause(release03,
+		"a failed attempt deletes the holder's key")
+	orphanedKey = newCause(acquire03,
+		"an acquire whose reply is lost neither recognises its own token nor releases the key")
+	abandonedKey = newCause(release03,
+		"an acquire that is cancelled in flight does not release the key", orphanedKey)
+	countedTwice = newCause(acquire05,
+		"a resent acquire is counted twice, so one release is not enough")
+)
+
+// Bugs in the release.
+var (
+	ineffectiveRelease = newCause(release03,
+		"the release does not delete the key")
+	uncheckedRelease = newCause(release03,
+		"the release does not compare a token that is unique to its acquisition")
+	sharedToken = newCause(do03,
+		"two acquisitions in one process share a token: generate one for each attempt",
+		uncheckedRelease)
+	releaseRace = newCause(release03,
+		"the token check and the delete are not atomic", uncheckedRelease)
+	resentRelease = newCause(release03,
+		"the release is not idempotent", uncheckedRelease, releaseRace)
+	scriptNotLoaded = newCause(release03,
+		"EVALSHA does not fall back to EVAL when Redis does not have the script")
+	cancelledRelease = newCause(do03,
+		"the release uses the caller's cancelled context, not context.WithoutCancel")
+)
+
+// Bugs in Extend and in the watchdog.
+var (
+	uncheckedExtend = newCause(renew04,
+		"Extend does not compare a unique token atomically")
+	ignoredExtendReply = newCause(renew04,
+		"Extend ignores the reply that says that the lock is lost")
+	negativeTTL = newCause(renew04,
+		"a negative TTL reaches PEXPIRE, which deletes the key")
+	uncheckedRenewal = newCause(renew04,
+		"the renewal does not compare a unique token atomically")
+	renewalTooLong = newCause(renew04,
+		"the renewal sets too long a TTL: check its unit", ttlTooLong)
+	noRenewal = newCause(watch04,
+		"the watchdog does not keep the key alive: check its interval, its TTL and its context")
+	watchdogGivesUp = newCause(watch04,
+		"one failed renewal ends the watchdog, and the holder is not told", noRenewal)
+	watchdogBoundToContext = newCause(do04,
+		"the watchdog ends with the acquire's context; if the work ends too, set Lock.Lost",
+		noRenewal)
+	watchdogRunsOnce = newCause(do04,
+		"the first release stops the watchdog for good: start one for each acquisition", noRenewal)
+	sharedWatchdog = newCause(do04,
+		"a late release stops a newer acquisition's watchdog",
+		uncheckedRelease, sharedToken, noRenewal, watchdogRunsOnce)
+	watchdogSurvives = newCause(do04,
+		"a failed release leaves the watchdog running: stop it first", ttlTooLong, renewalTooLong)
+	blockedRelease = newCause(do04,
+		"Unlock waits for a watchdog that has already ended: stop it with a context")
+	leakedGoroutine = newCause(do04,
+		"a goroutine outlives the lock: stop it in Unlock, or with Env.Cleanup", watchdogSurvives)
+)
+
+// Bugs in reporting a loss, and in reentry.
+var (
+	silentLoss = newCause(watch04,
+		"a refused renewal is not reported to the holder")
+	noDeadline = newCause(watch04,
+		"the holder's deadline is missing, too late, or blocked by I/O", silentLoss)
+	lateDeadline = newCause(validUntil04,
+		"the deadline does not count from when the command was sent", silentLoss, noDeadline)
+	noReentry = newCause(acquire05,
+		"the lock does not track its owner and the nesting depth")
+	localReentry = newCause(acquire05,
+		"reentry trusts local state without checking Redis")
+)
+
+// keyNeverExpires is what several bugs look like to a scenario that is about something else.
+var keyNeverExpires = newCause(acquire02,
+	"a key that no client holds does not expire",
+	ttlTooLong, ttlSetLater, renewalTooLong, watchdogSurvives)

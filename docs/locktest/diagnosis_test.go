@@ -1,0 +1,242 @@
+package locktest_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/docs/locktest"
+)
+
+// Each lock has one bug, so the summary must have one cause, and the right one.
+func TestOneBugGetsOneCause(t *testing.T) {
+	for _, test := range []struct {
+		finding, cause string
+		adapter        locktest.Adapter
+	}{
+		{"safety bug in MutualExclusion", "overwrites", overwriting.adapter()},
+		{"safety bug in MutualExclusion", "too short", ttlScaledBy(0.001).adapter()},
+		{"safety bug in MutualExclusion", "failed attempt deletes", deletesIfBusy.adapter()},
+		{"safety bug in PauseDuringAcquire", "not atomic", deletesIfStale.adapter()},
+		{"liveness bug in RedisDown", "without limit", retriesErrors.adapter()},
+		{"liveness bug in ScriptCacheLost", "EVALSHA", loadsScriptOnce().adapter()},
+		{"liveness bug in CrashDuringAcquire", "too long", ttlScaledBy(1000).adapter()},
+		{"safety bug in LateRelease", "does not compare", plainDelete.adapter()},
+		{"safety bug in TokenReuse", "share a token", parts{token: goroutineID}.adapter()},
+		{"liveness bug in TokenReuse", "share a token", locktest.Adapter{New: overwritesToken}},
+		{"liveness bug in FailedRelease", "leaves the watchdog", survivesRelease.adapter()},
+		{"safety bug in LateExtend", "ignores the reply", ignoresRefusal.adapter()},
+		{"safety bug in MutualExclusion", "keep the key alive", subSecond(wholeSeconds)},
+		{"safety bug in WorkOutlivesTTL", "for good", locktest.Adapter{New: oneStop, Renews: true}},
+		{"liveness bug in CrashAfterRenewal", "too long", microseconds.adapter()},
+		{"safety bug in FailedRenewal", "one failed renewal", givesUp.adapter()},
+		{"safety bug in CancelledWhileHolding", "acquire's context", endsWithContext.adapter()},
+		{"liveness bug in ReleaseAfterLoss", "already ended", unbufferedStop},
+		{"safety bug in PartitionedHolder", "deadline is missing", noDeadline.adapter()},
+		{"liveness bug in MutualExclusion", "outlives", calling(func() { go tickForever() })},
+	} {
+		t.Run(test.finding+"/"+test.cause, func(t *testing.T) {
+			summary, err := locktest.Summary(t, test.adapter)
+			require.NoError(t, err)
+			assert.Regexp(t, test.finding+"\nlikely bug: .*"+test.cause, summary)
+			assert.Equal(t, 1, strings.Count(summary, " bug in "), summary)
+			assert.NotRegexp(t, "weakness|error in", summary)
+		})
+	}
+}
+
+func TestEveryFixIsInALockGo(t *testing.T) {
+	source, err := os.ReadFile("causes.go")
+	require.NoError(t, err)
+	fixes := regexp.MustCompile(`fix\{"(.+)", "(.+)"\}`).FindAllStringSubmatch(string(source), -1)
+	require.NotEmpty(t, fixes)
+	for _, fix := range fixes {
+		lock, err := os.ReadFile("../../" + fix[1] + "/lock.go")
+		require.NoError(t, err)
+		assert.Contains(t, string(lock), "\nfunc "+fix[2]+"(", fix[1])
+	}
+}
+
+func TestReportShowsUnlocksError(t *testing.T) {
+	broken := parts{release: func(hold) error { return errors.New("no such lease") }}
+	found := problems(t, broken.adapter())
+	require.Len(t, found, 1)
+	assert.Contains(t, found[0].Report, "← no such lease")
+}
+
+func TestReportLabelsAnyToken(t *testing.T) {
+	getThenDelete := parts{
+		token: func() string { return fmt.Sprint("host-", time.Now().UnixNano()) },
+		release: func(h hold) error {
+			if h.Redis.Get(h.ctx, h.Name).Val() != h.token {
+				return errNotHeld
+			}
+			return h.Redis.Del(h.ctx, h.Name).Err()
+		},
+	}
+	report := resultOf(t, getThenDelete.adapter(), "PauseDuringRelease").Report
+	assert.Contains(t, report, "GET → A's token")
+}
+
+// Bugs in the acquire and the release.
+var (
+	overwriting = parts{watch: keepRenewing, acquire: func(h hold) error {
+		return h.Redis.Set(h.ctx, h.Name, h.token, h.TTL).Err()
+	}}
+	deletesIfBusy = parts{acquire: func(h hold) error {
+		err := h.acquire()
+		if errors.Is(err, errBusy) {
+			h.Redis.Del(h.ctx, h.Name)
+		}
+		return err
+	}}
+	retriesErrors = parts{acquire: func(h hold) error {
+		for {
+			if err := h.acquire(); err == nil || errors.Is(err, errBusy) {
+				return err
+			}
+			time.Sleep(time.Second)
+		}
+	}}
+	plainDelete = parts{watch: keepRenewing, release: func(h hold) error {
+		return h.Redis.Del(h.ctx, h.Name).Err()
+	}}
+)
+
+// deletesIfStale has a long TTL, and deletes a key that is older than the one it was asked for.
+var deletesIfStale = parts{acquire: func(h hold) error {
+	if left := h.Redis.PTTL(h.ctx, h.Name).Val(); left > 0 && left < h.TTL/2 {
+		h.Redis.Del(h.ctx, h.Name)
+	}
+	h.TTL += h.TTL / 2
+	return h.acquire()
+}}
+
+// ttlScaledBy acquires the lock with a TTL in the wrong unit. Its Extend is correct.
+func ttlScaledBy(factor float64) parts {
+	return parts{extend: hold.renew, acquire: func(h hold) error {
+		h.TTL = time.Duration(float64(h.TTL) * factor)
+		return h.acquire()
+	}}
+}
+
+func loadsScriptOnce() parts {
+	script := redis.NewScript(
+		`return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('DEL', KEYS[1])`)
+	var once sync.Once
+	return parts{release: func(h hold) error {
+		once.Do(func() { script.Load(h.ctx, h.Redis) })
+		return script.EvalSha(h.ctx, h.Redis, []string{h.Name}, h.token).Err()
+	}}
+}
+
+// overwritesToken refuses a second caller in its process, but only after replacing the token.
+func overwritesToken(env locktest.Env) locktest.TryLock {
+	var token string
+	var held bool
+	return parts{
+		acquire: func(h hold) error {
+			token = h.token
+			if held {
+				return errBusy
+			}
+			err := h.acquire()
+			held = err == nil
+			return err
+		},
+		release: func(h hold) error {
+			held = false
+			h.token = token
+			return h.release()
+		},
+	}.new(env)
+}
+
+// Bugs in Extend and in the watchdog.
+var (
+	ignoresRefusal = parts{extend: func(h hold, ttl time.Duration) error {
+		if err := h.renew(ttl); !errors.Is(err, errNotHeld) {
+			return err
+		}
+		return nil
+	}}
+	survivesRelease = parts{watch: keepRenewing, stopsIfOK: true}
+	endsWithContext = parts{watch: keepRenewing, sharesCancel: true}
+	givesUp         = parts{watch: renewUntilError}
+	noDeadline      = parts{reportsLoss: true, watch: func(h hold) {
+		renewUntilError(h)
+		h.lost()
+	}}
+	microseconds = parts{watch: func(h hold) {
+		for h.sleep(h.TTL / 3) {
+			_ = h.renew(1000 * h.TTL)
+		}
+	}}
+	wholeSeconds = parts{watch: func(h hold) {
+		for h.sleep(h.TTL / 3) {
+			h.Redis.Do(h.ctx, "EXPIRE", h.Name, int(h.TTL.Seconds()))
+		}
+	}}
+)
+
+func renewUntilError(h hold) {
+	for h.sleep(h.TTL / 3) {
+		if h.renew(h.TTL) != nil {
+			return
+		}
+	}
+}
+
+func subSecond(p parts) locktest.Adapter {
+	adapter := p.adapter()
+	adapter.TTL = 600 * time.Millisecond
+	return adapter
+}
+
+// oneStop has one context for all the watchdogs of a process.
+func oneStop(env locktest.Env) locktest.TryLock {
+	ctx, stop := context.WithCancel(context.Background())
+	return parts{
+		watch: func(h hold) {
+			h.ctx = ctx
+			keepRenewing(h)
+		},
+		release: func(h hold) error {
+			stop()
+			return h.release()
+		},
+	}.new(env)
+}
+
+// unbufferedStop stops its watchdog by sending on a channel that the watchdog may have left.
+var unbufferedStop = locktest.Adapter{Renews: true, New: stateless(
+	func(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
+		stop := make(chan struct{})
+		return parts{
+			watch: func(h hold) {
+				for !errors.Is(h.renew(h.TTL), errNotHeld) {
+					select {
+					case <-stop:
+						return
+					case <-time.After(h.TTL / 3):
+					}
+				}
+			},
+			release: func(h hold) error {
+				stop <- struct{}{}
+				return h.release()
+			},
+			stopsLast: true,
+		}.new(env)(ctx)
+	},
+)}

@@ -1,0 +1,72 @@
+package locktest
+
+import "fmt"
+
+// This file has the checks that scripts share. Each ends the trial if it fails.
+
+// acquire acquires a lock that must be free for the script to continue.
+func (p *process) acquire() *attempt {
+	at := p.try(p.trial.newCaller())
+	if !at.acquired() {
+		p.trial.abort(p.refusal(at, "a lock that should be free"))
+	}
+	return at
+}
+
+// acquireExpired is acquire for a lock whose key should have expired.
+func (p *process) acquireExpired() { p.requireExpired(p.try(p.trial.newCaller())) }
+
+func (p *process) requireExpired(at *attempt) {
+	if at.acquired() {
+		return
+	}
+	observed := p.refusal(at, "a lock that should have expired")
+	if at.local {
+		p.trial.abort(observed)
+	}
+	p.trial.fail(inconclusive, keyNeverExpires, observed)
+}
+
+func (p *process) refusal(at *attempt, what string) string {
+	text := fmt.Sprintf("%s cannot acquire %s: %s", p.Name(), what, oneLine(at.err))
+	if at.local {
+		text += "\nIt sent no command. The simulated processes share package variables, such as a " +
+			"map of held locks."
+	}
+	return text
+}
+
+// expectBusy checks that p cannot acquire the lock.
+func (p *process) expectBusy(holder *process, c cause) {
+	if p.tryAcquire() {
+		p.trial.fail(safety, c, p.Name()+" acquires the lock while "+holder.Name()+" holds it")
+	}
+}
+
+// expectFree checks that p can acquire the lock.
+func (p *process) expectFree(c cause) {
+	at := p.try(p.trial.newCaller())
+	if at.acquired() {
+		return
+	}
+	observed := p.refusal(at, "the lock although no client holds it")
+	if at.local {
+		p.trial.abort(observed)
+	}
+	p.trial.fail(liveness, c, observed)
+}
+
+// expectFreeAtOnce is expectFree, but it is only a weakness if p has to wait for the TTL.
+func (p *process) expectFreeAtOnce(c cause) {
+	tr := p.trial
+	if p.tryAcquire() {
+		return
+	}
+	wait := tr.observe(weakness, c, p.Name()+" has to wait for the TTL of a lock that no client holds")
+	tr.outlastTTL()
+	p.expectFree(keyNeverExpires)
+	if !tr.adapter.AcceptTTLWait {
+		tr.stop(wait)
+	}
+	tr.harmless = finding{severity: accepted, evidence: "accepted by Adapter.AcceptTTLWait: " + c.bug}
+}

@@ -1,0 +1,79 @@
+package locktest
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"example.com/redislock/internal/sim"
+)
+
+// shutDown ends all faults and lets the processes exit in an orderly way, so that whatever still
+// blocks or runs afterwards is the lock's doing.
+func (tr *trial) shutDown() {
+	tr.disarmed.Store(true)
+	var crashed []*process
+	for _, p := range tr.processes() {
+		if p.hasCrashed() {
+			crashed = append(crashed, p)
+			continue
+		}
+		p.link.heal()
+		p.Resume()
+		p.exit()
+	}
+
+	// A crashed process has no network to release its locks with, and runs again only when the
+	// simulation ends. It gets a chance to stop its goroutines, but is not judged.
+	for _, p := range crashed {
+		tr.conclude(tr.harmless)
+		_ = p.Redis().Close()
+		tr.world.AtEnd(p.exit)
+	}
+	tr.world.AtEnd(func() { close(tr.ended) })
+}
+
+func (p *process) hasCrashed() bool {
+	return p.trial.happened(func(e sim.Event) bool {
+		return e.Client == p.Name() && e.Text == sim.Crashes
+	})
+}
+
+// settleTime covers a client's retries, and is unlikely to end at the instant of a renewal.
+const settleTime = 1234 * time.Millisecond
+
+// exit releases the process's locks, cancels its context and runs its cleanup functions.
+func (p *process) exit() {
+	// A renewal that a fault interrupted may hold a mutex that Unlock needs, so let it finish.
+	time.Sleep(settleTime)
+	for _, at := range slices.Backward(p.attempts) {
+		select {
+		case <-at.done:
+		default:
+			p.cancel() // The attempt may be waiting for the holder.
+		}
+		if p.returns(at.call) && at.err == nil && !at.released {
+			p.returns(p.startUnlock(context.Background(), at))
+		}
+	}
+	p.cancel()
+	for _, cleanup := range slices.Backward(p.cleanups) {
+		p.returns(p.trial.newCaller().start("a cleanup function", func() error {
+			cleanup()
+			return nil
+		}))
+	}
+	_ = p.Redis().Close()
+}
+
+// returns waits for a call after the script has ended. It is a finding if the call blocks or panics.
+func (p *process) returns(c *call) bool {
+	problem := c.await()
+	if problem == "" {
+		return true
+	}
+	why := unexplained(problem)
+	why.follows = []cause{blockedRelease}
+	p.trial.conclude(p.trial.observe(leftover, why, problem))
+	return false
+}

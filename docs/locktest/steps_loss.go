@@ -1,0 +1,53 @@
+package locktest
+
+import "time"
+
+func lostKey(tr *trial) {
+	held := tr.a.acquire()
+	if tr.a.awaitLoss(held, tr.ttl/2) {
+		tr.abort("Lock.Lost is closed although A holds the lock and nothing has failed")
+	}
+	tr.mustTakeOver(tr.b)
+	if !tr.a.awaitLoss(held, tr.ttl) {
+		tr.a.note("keeps working")
+		tr.fail(safety, silentLoss, "a full TTL after losing its key, A has not been told")
+	}
+}
+
+func partitionedHolder(tr *trial) {
+	held := tr.a.try(tr.newCaller())
+	if !held.acquired() {
+		return // The lock refuses a short TTL.
+	}
+	tr.sleep(tr.ttl * 2 / 5)
+	tr.a.dropRequests()
+	expectLossBeforeExpiry(tr, held, noDeadline)
+}
+
+// slowReply delays the reply to an acquire or a renewal, and lets no later command through.
+func slowReply(tr *trial) {
+	tr.a.PauseAfter(tr.faultPoint())
+	attempt := tr.a.startAcquire()
+	tr.awaitBackgroundFault()
+	tr.sleep(2 * tr.tick())
+	tr.a.dropRequests()
+	tr.a.Resume()
+	if attempt.acquired() {
+		expectLossBeforeExpiry(tr, attempt, lateDeadline)
+	}
+}
+
+// expectLossBeforeExpiry has B try the lock at the instant when A is told to stop.
+func expectLossBeforeExpiry(tr *trial, held *attempt, c cause) {
+	if !tr.a.awaitLoss(held, 2*tr.ttl) {
+		if tr.b.tryAcquire() { // false if the lock has a longer TTL of its own
+			tr.fail(safety, c, "B acquires the lock, and A has not been told to stop")
+		}
+		return
+	}
+	told := time.Now()
+	// If B retries for a while, it may rightly succeed at a later instant.
+	if tr.b.startAcquire().acquired() && time.Since(told) == 0 {
+		tr.fail(safety, c, "A's key had already expired when A was told to stop")
+	}
+}
