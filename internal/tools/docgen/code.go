@@ -10,9 +10,13 @@ import (
 	"example.com/redislock/internal/tools/gosource"
 )
 
-// code shows declarations from a Go file or a package directory.
+// code shows a Go file, or declarations from a file or a package directory.
 func (g *generator) code(_ page, args []string) (string, error) {
 	location, names, ok := strings.Cut(args[0], "#")
+	if !ok && filepath.Ext(location) == ".go" && len(args) == 1 {
+		text, err := gosource.ReadText(g.repo.Path(location))
+		return fence("go", strings.TrimSpace(text)), err
+	}
 	if !ok {
 		return "", fmt.Errorf("%q names no declaration; usage: %s", args[0], codeUsage)
 	}

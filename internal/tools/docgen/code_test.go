@@ -1,6 +1,7 @@
 package docgen
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -47,6 +48,7 @@ func TestCodeSelection(t *testing.T) {
 	for _, tc := range []struct{ args, language, want string }{
 		{"x#Lock", "go", "// Lock is a lock.\ntype Lock[T any] struct{}"},
 		{"x/a_test.go#Lock", "go", "type Lock int"},
+		{"x/a_test.go", "go", strings.TrimSpace(samplePackage["x/a_test.go"])},
 		{"x#header", "go", "// header starts every script.\nheader = \"-- release\\n\""},
 		{"x#Lock.Unlock", "go", "func (l *Lock[T]) Unlock() int { return 1 }"},
 		{"x#Unlock body", "go", "return 1"},
@@ -66,6 +68,7 @@ func TestCodeSelectionErrors(t *testing.T) {
 	g := newTestGenerator(t, samplePackage)
 	for args, want := range map[string]string{
 		"x":                   "names no declaration",
+		"x/b.go":              "b.go",
 		"x/b.go#Lock":         "b.go",
 		"x#Missing":           "no declaration named Missing",
 		"x#Close":             "Close is ambiguous",

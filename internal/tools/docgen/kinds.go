@@ -28,7 +28,8 @@ const (
 
 var kinds = map[string]kind{
 	// Go declarations. "body" shows only a function's statements, "from defer" those from the one
-	// that starts with "defer", and "lua" or "sql" the text of a string constant.
+	// that starts with "defer", and "lua" or "sql" the text of a string constant. A file without
+	// a name is shown whole.
 	"code": {usage: codeUsage, minArgs: 1, render: (*generator).code},
 
 	// A scenario's timeline with one lock. LOCK is a chapter's number, such as 02. For a test that
