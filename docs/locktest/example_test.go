@@ -4,25 +4,9 @@ import (
 	"context"
 	"testing"
 
-	saferelease "example.com/redislock/03-safe-release/production"
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/docs/locktest"
 )
-
-func TestMyLock(t *testing.T) {
-	locktest.Test(t, locktest.Adapter{
-		New: func(env locktest.Env) locktest.TryLock {
-			locker := saferelease.New(env.Redis)
-			return func(ctx context.Context) (locktest.Lock, error) {
-				lock, err := locker.TryLock(ctx, env.Name, env.TTL)
-				if err != nil {
-					return locktest.Lock{}, err
-				}
-				return locktest.Lock{Unlock: lock.Unlock}, nil
-			}
-		},
-	})
-}
 
 func TestMyWatchdog(t *testing.T) {
 	locktest.Test(t, locktest.Adapter{

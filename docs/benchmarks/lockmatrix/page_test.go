@@ -1,7 +1,9 @@
 package lockmatrix
 
 import (
+	"cmp"
 	"flag"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -15,53 +17,36 @@ const pagePath = "../../locktest/README.md"
 
 var update = flag.Bool("update", false, "rewrite the generated blocks of "+pagePath)
 
-var symbols = map[locktest.Status]string{
-	locktest.Passed:  "✓",
-	locktest.Failed:  "✗",
-	locktest.Skipped: "–",
-}
-
-// column is one lock's results.
-type column struct {
-	title   string
-	results []locktest.Result
-}
-
-func TestTableOfSmallLocksIsCurrent(t *testing.T) {
-	var columns []column
+func TestTableOfResultsIsCurrent(t *testing.T) {
+	table := "| Lock | Passes | Fails |\n| --- | --: | --- |\n"
 	for _, chapter := range locks.All[1:] {
-		columns = append(columns, runScenarios(t, chapter.Number(), chapterAdapter(chapter.Small())))
+		table += row(t, chapter.Number()+" `lock.go`", chapterAdapter(chapter.Small()))
 	}
-	checkBlock(t, "small", markdownTable(columns))
-}
-
-func TestTableOfProductionLocksIsCurrent(t *testing.T) {
-	var columns []column
 	for _, chapter := range locks.Packages {
 		if !chapter.HasProduction() {
 			continue
 		}
-		title := chapter.Number()
+		title := chapter.Number() + " production"
 		if chapter.HasQueue {
-			title = "fair"
+			title = chapter.Number() + " fair"
 		}
-		columns = append(columns, runScenarios(t, title, chapterAdapter(chapter)))
+		table += row(t, title, chapterAdapter(chapter))
 	}
-	columns = append(columns, runScenarios(t, "redsync", redsyncAdapter))
-	columns = append(columns, runScenarios(t, "bsm/redislock", bsmAdapter))
-	checkBlock(t, "table", markdownTable(columns))
+	table += row(t, "redsync", redsyncAdapter)
+	table += row(t, "bsm/redislock", bsmAdapter)
+	checkBlock(t, "table", table)
 }
 
 func TestSampleFailureIsCurrent(t *testing.T) {
 	chapter, _ := locks.ByNumber("02")
-	results := runScenarios(t, "02", chapterAdapter(chapter.Small())).results
+	results := runScenarios(t, "02", chapterAdapter(chapter.Small()))
 	i := slices.IndexFunc(results, func(r locktest.Result) bool {
 		return r.Scenario == "PauseDuringRelease"
 	})
 	checkBlock(t, "failure", "```text\n"+results[i].Report+"\n```\n")
 }
 
-func runScenarios(t *testing.T, title string, adapter locktest.Adapter) column {
+func runScenarios(t *testing.T, title string, adapter locktest.Adapter) []locktest.Result {
 	t.Helper()
 	results, err := locktest.Run(t, adapter)
 	if err != nil {
@@ -75,24 +60,24 @@ func runScenarios(t *testing.T, title string, adapter locktest.Adapter) column {
 			t.Logf("%s, %s:\n%s", title, result.Scenario, result.Report)
 		}
 	}
-	return column{title: title, results: results}
+	return results
 }
 
-func markdownTable(columns []column) string {
-	var out strings.Builder
-	out.WriteString("| Scenario |")
-	for _, c := range columns {
-		out.WriteString(" " + c.title + " |")
-	}
-	out.WriteString("\n| --- |" + strings.Repeat(" :-: |", len(columns)) + "\n")
-	for i, result := range columns[0].results {
-		out.WriteString("| " + result.Scenario + " |")
-		for _, c := range columns {
-			out.WriteString(" " + symbols[c.results[i].Status] + " |")
+// row returns a lock's line in the table.
+func row(t *testing.T, title string, adapter locktest.Adapter) string {
+	t.Helper()
+	passed := 0
+	var failed []string
+	for _, result := range runScenarios(t, title, adapter) {
+		switch result.Status {
+		case locktest.Passed:
+			passed++
+		case locktest.Failed:
+			failed = append(failed, result.Scenario)
 		}
-		out.WriteString("\n")
 	}
-	return out.String()
+	names := cmp.Or(strings.Join(failed, ", "), "none")
+	return fmt.Sprintf("| %s | %d | %s |\n", title, passed, names)
 }
 
 // checkBlock compares a generated block of the page with want, or rewrites it under -update.

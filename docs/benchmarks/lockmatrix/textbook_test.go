@@ -1,4 +1,4 @@
-package lockrecipes
+package lockmatrix
 
 import (
 	"context"
