@@ -38,8 +38,8 @@ type call struct {
 	done   chan struct{}
 
 	// Valid once done is closed.
-	err   error
-	crash string // set if the function did not return normally
+	err         error
+	abnormalEnd string // describes a panic or a Goexit
 }
 
 // start runs fn until it returns or blocks.
@@ -55,37 +55,38 @@ func (c *call) run(fn func() error) {
 	returned := false
 	defer func() {
 		if value := recover(); value != nil {
-			c.crash = fmt.Sprintf("%s panicked: %v\n\n%s", c.name, value, debug.Stack())
+			c.abnormalEnd = fmt.Sprintf("%s panicked: %v\n\n%s", c.name, value, debug.Stack())
 		} else if !returned {
-			c.crash = c.name + " called t.Fatal or runtime.Goexit; return an error instead"
+			c.abnormalEnd = c.name + " called t.Fatal or runtime.Goexit; return an error instead"
 		}
 	}()
 	c.err = fn()
 	returned = true
 }
 
-// await waits for the call. It returns a description of the problem if the call blocks or panics.
-func (c *call) await() (problem string) {
-	timeout := 2*c.caller.trial.ttl + time.Minute
+// blocks waits for the call, and reports whether it fails to return in any reasonable time.
+func (c *call) blocks() bool {
 	select {
 	case <-c.done:
 		synctest.Wait()
-		return c.crash
-	case <-time.After(timeout):
-		return fmt.Sprintf("%s blocks: it did not return within %v of virtual time",
-			c.name, timeout)
+		return false
+	case <-time.After(c.caller.trial.patience()):
+		return true
 	}
 }
 
-// expectReturn waits for the call. If it blocks, that is a bug with the given cause.
-func (c *call) expectReturn(ifBlocked cause) {
-	problem := c.await()
-	select {
-	case <-c.done:
-		_ = c.result()
-	default:
-		c.caller.trial.fail(liveness, ifBlocked, problem)
+// blockage describes a call that blocks.
+func (c *call) blockage() string {
+	return fmt.Sprintf("%s blocks: it did not return within %v of virtual time",
+		c.name, c.caller.trial.patience())
+}
+
+// await waits for the call. It returns a description of the problem if the call blocks or panics.
+func (c *call) await() (problem string) {
+	if c.blocks() {
+		return c.blockage()
 	}
+	return c.abnormalEnd
 }
 
 // result waits for the call and returns its error. It ends the trial if the call blocks or panics.

@@ -48,9 +48,10 @@ var (
 	refusalDeletes = newCause(release03,
 		"a failed attempt deletes the holder's key")
 	orphanedKey = newCause(acquire03,
-		"an acquire whose reply is lost neither recognises its own token nor releases the key")
+		"a lost reply orphans the key: resend and accept your own token, or release after an error")
 	abandonedKey = newCause(release03,
-		"an acquire that is cancelled in flight does not release the key", orphanedKey)
+		"a cancelled acquire orphans the key: release after an error, with a fresh context",
+		orphanedKey)
 	countedTwice = newCause(acquire05,
 		"a resent acquire is counted twice, so one release is not enough")
 )
@@ -59,13 +60,21 @@ var (
 var (
 	ineffectiveRelease = newCause(release03,
 		"the release does not delete the key")
+	constantToken = newCause(do03,
+		"A and B store the same value: generate a token for each attempt, and compare it to release")
 	uncheckedRelease = newCause(release03,
-		"the release does not compare a token that is unique to its acquisition")
+		"the release does not compare its token with the key's value", constantToken)
+	fallbackDelete = newCause(release03,
+		"the release falls back to a plain DEL after an error")
+	stuckGate = newCause(do03,
+		"a failed call leaves the lock marked as held in its own process")
+	sharedOwner = newCause(do03,
+		"the acquire takes all callers in a process for one owner: generate a token for each attempt")
 	sharedToken = newCause(do03,
 		"two acquisitions in one process share a token: generate one for each attempt",
 		uncheckedRelease)
 	releaseRace = newCause(release03,
-		"the token check and the delete are not atomic", uncheckedRelease)
+		"the token check and the delete are not atomic", uncheckedRelease, fallbackDelete)
 	resentRelease = newCause(release03,
 		"the release is not idempotent", uncheckedRelease, releaseRace)
 	scriptNotLoaded = newCause(release03,
@@ -77,19 +86,20 @@ var (
 // Bugs in Extend and in the watchdog.
 var (
 	uncheckedExtend = newCause(renew04,
-		"Extend does not compare a unique token atomically")
+		"Extend does not compare its token atomically", constantToken)
 	ignoredExtendReply = newCause(renew04,
 		"Extend ignores the reply that says that the lock is lost")
 	negativeTTL = newCause(renew04,
 		"a negative TTL reaches PEXPIRE, which deletes the key")
 	uncheckedRenewal = newCause(renew04,
-		"the renewal does not compare a unique token atomically")
+		"the renewal does not compare its token atomically", constantToken)
 	renewalTooLong = newCause(renew04,
 		"the renewal sets too long a TTL: check its unit", ttlTooLong)
 	noRenewal = newCause(watch04,
-		"the watchdog does not keep the key alive: check its interval, its TTL and its context")
+		"the watchdog does not keep the key alive: check its interval and TTL, and that its "+
+			"context is not cancelled")
 	watchdogGivesUp = newCause(watch04,
-		"one failed renewal ends the watchdog, and the holder is not told", noRenewal)
+		"a failed renewal ends the watchdog, and the holder is not told", noRenewal)
 	watchdogBoundToContext = newCause(do04,
 		"the watchdog ends with the acquire's context; if the work ends too, set Lock.Lost",
 		noRenewal)
@@ -109,11 +119,11 @@ var (
 // Bugs in reporting a loss, and in reentry.
 var (
 	silentLoss = newCause(watch04,
-		"a refused renewal is not reported to the holder")
+		"a refused renewal is not reported to the holder", uncheckedRenewal)
 	noDeadline = newCause(watch04,
-		"the holder's deadline is missing, too late, or blocked by I/O", silentLoss)
+		"the holder's deadline is missing, too late, or blocked by I/O")
 	lateDeadline = newCause(validUntil04,
-		"the deadline does not count from when the command was sent", silentLoss, noDeadline)
+		"the deadline does not count from when the command was sent", noDeadline)
 	noReentry = newCause(acquire05,
 		"the lock does not track its owner and the nesting depth")
 	localReentry = newCause(acquire05,

@@ -46,8 +46,6 @@ func TestUnusualLocksPass(t *testing.T) {
 		}}.adapter(),
 		"one mutex for renewal and release": {New: serialisedLock, Renews: true},
 		"owned by a goroutine":              {New: stateless(goroutineOwnedLock)},
-		"fixed TTL":                         {New: fixedTTLLock, Renews: true, ReportsLoss: true},
-		"refuses a short TTL":               {New: minimumTTLLock, Renews: true, ReportsLoss: true},
 	} {
 		t.Run(name, func(t *testing.T) { locktest.Test(t, adapter) })
 	}
@@ -90,18 +88,6 @@ func goroutineOwnedLock(ctx context.Context, env locktest.Env) (locktest.Lock, e
 		}
 		return h.release()
 	}}.new(env)(ctx)
-}
-
-func fixedTTLLock(env locktest.Env) locktest.TryLock {
-	env.TTL = 30 * time.Second
-	return hashLock(env)
-}
-
-func minimumTTLLock(env locktest.Env) locktest.TryLock {
-	if env.TTL < 10*time.Second {
-		return returning(errors.New("the TTL is too short")).New(env)
-	}
-	return hashLock(env)
 }
 
 // transactionLock uses no Lua: it releases with WATCH and MULTI, and rolls back a failed acquire.

@@ -2,6 +2,7 @@ package locktest_test
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -32,26 +33,54 @@ func TestOneBugGetsOneCause(t *testing.T) {
 		{"liveness bug in ScriptCacheLost", "EVALSHA", loadsScriptOnce().adapter()},
 		{"liveness bug in CrashDuringAcquire", "too long", ttlScaledBy(1000).adapter()},
 		{"safety bug in LateRelease", "does not compare", plainDelete.adapter()},
+		{"safety bug in LateRelease", "plain DEL", fallsBackToDelete.adapter()},
 		{"safety bug in TokenReuse", "share a token", parts{token: goroutineID}.adapter()},
 		{"liveness bug in TokenReuse", "share a token", locktest.Adapter{New: overwritesToken}},
 		{"liveness bug in FailedRelease", "leaves the watchdog", survivesRelease.adapter()},
+		{"liveness bug in FailedRelease", "in its own process", locktest.Adapter{New: gatedLock}},
 		{"safety bug in LateExtend", "ignores the reply", ignoresRefusal.adapter()},
 		{"safety bug in MutualExclusion", "keep the key alive", subSecond(wholeSeconds)},
 		{"safety bug in WorkOutlivesTTL", "for good", locktest.Adapter{New: oneStop, Renews: true}},
 		{"liveness bug in CrashAfterRenewal", "too long", microseconds.adapter()},
-		{"safety bug in FailedRenewal", "one failed renewal", givesUp.adapter()},
+		{"safety bug in FailedRenewal", "ends the watchdog", givesUp.adapter()},
+		{"safety bug in FailedRenewal", "ends the watchdog", givesUpAfterRetries.adapter()},
 		{"safety bug in CancelledWhileHolding", "acquire's context", endsWithContext.adapter()},
 		{"liveness bug in ReleaseAfterLoss", "already ended", unbufferedStop},
 		{"safety bug in PartitionedHolder", "deadline is missing", noDeadline.adapter()},
 		{"liveness bug in MutualExclusion", "outlives", calling(func() { go tickForever() })},
 	} {
 		t.Run(test.finding+"/"+test.cause, func(t *testing.T) {
-			summary, err := locktest.Summary(t, test.adapter)
-			require.NoError(t, err)
+			summary := summaryOf(t, test.adapter)
 			assert.Regexp(t, test.finding+"\nlikely bug: .*"+test.cause, summary)
 			assert.Equal(t, 1, strings.Count(summary, " bug in "), summary)
-			assert.NotRegexp(t, "weakness|error in", summary)
+			assert.NotRegexp(t, "weakness in|error in", summary)
 		})
+	}
+}
+
+func TestConstantTokenIsOneSafetyBug(t *testing.T) {
+	constantToken := parts{
+		token:   func() string { return "locked" },
+		acquire: hold.setNX,
+		watch:   keepRenewing,
+		extend:  hold.renew,
+	}
+	summary := summaryOf(t, constantToken.adapter())
+	assert.Contains(t, summary, "unsafe, with 1 safety bug ")
+	assert.Regexp(t, "LateRelease\nlikely bug: .*same value", summary)
+}
+
+func TestIndependentBugsAreAllReported(t *testing.T) {
+	adapter := locktest.Adapter{ReportsLoss: true, Renews: true}
+	adapter.New = func(env locktest.Env) locktest.TryLock {
+		processToken := rand.Text()
+		lock := plainDelete
+		lock.token = func() string { return processToken }
+		return lock.new(env)
+	}
+	summary := summaryOf(t, adapter)
+	for _, scenario := range []string{"LateRelease", "TokenReuse", "LostKey", "PartitionedHolder"} {
+		assert.Contains(t, summary, "safety bug in "+scenario)
 	}
 }
 
@@ -108,10 +137,36 @@ var (
 			time.Sleep(time.Second)
 		}
 	}}
+	fallsBackToDelete = parts{watch: keepRenewing, release: func(h hold) error {
+		if h.release() != nil {
+			return h.Redis.Del(h.ctx, h.Name).Err()
+		}
+		return nil
+	}}
 	plainDelete = parts{watch: keepRenewing, release: func(h hold) error {
 		return h.Redis.Del(h.ctx, h.Name).Err()
 	}}
 )
+
+// gatedLock admits one caller of its process at a time, and stays closed if the release fails.
+func gatedLock(env locktest.Env) locktest.TryLock {
+	var closed bool
+	return parts{
+		acquire: func(h hold) error {
+			if closed {
+				return errBusy
+			}
+			err := h.acquire()
+			closed = err == nil
+			return err
+		},
+		release: func(h hold) error {
+			err := h.release()
+			closed = err != nil
+			return err
+		},
+	}.new(env)
+}
 
 // deletesIfStale has a long TTL, and deletes a key that is older than the one it was asked for.
 var deletesIfStale = parts{acquire: func(h hold) error {
@@ -170,10 +225,17 @@ var (
 		}
 		return nil
 	}}
-	survivesRelease = parts{watch: keepRenewing, stopsIfOK: true}
-	endsWithContext = parts{watch: keepRenewing, sharesCancel: true}
-	givesUp         = parts{watch: renewUntilError}
-	noDeadline      = parts{reportsLoss: true, watch: func(h hold) {
+	survivesRelease     = parts{watch: keepRenewing, stopsIfOK: true}
+	endsWithContext     = parts{watch: keepRenewing, sharesCancel: true}
+	givesUp             = parts{watch: renewUntilError}
+	givesUpAfterRetries = parts{watch: func(h hold) {
+		for h.sleep(h.TTL / 3) {
+			if first := h.renew(h.TTL); first != nil && h.renew(h.TTL) != nil {
+				return
+			}
+		}
+	}}
+	noDeadline = parts{reportsLoss: true, watch: func(h hold) {
 		renewUntilError(h)
 		h.lost()
 	}}

@@ -8,7 +8,7 @@ import (
 	"example.com/redislock/docs/locktest"
 )
 
-func TestMyWatchdog(t *testing.T) {
+func TestMyLock(t *testing.T) {
 	locktest.Test(t, locktest.Adapter{
 		Renews:      true,
 		ReportsLoss: true,

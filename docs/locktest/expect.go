@@ -1,6 +1,10 @@
 package locktest
 
-import "fmt"
+import (
+	"context"
+	"fmt"
+	"slices"
+)
 
 // This file has the checks that scripts share. Each ends the trial if it fails.
 
@@ -43,28 +47,41 @@ func (p *process) expectBusy(holder *process, c cause) {
 	}
 }
 
-// expectFree checks that p can acquire the lock.
-func (p *process) expectFree(c cause) {
+// expectFree checks that p can acquire the lock, and returns that acquisition.
+func (p *process) expectFree(c cause) *attempt {
 	at := p.try(p.trial.newCaller())
 	if at.acquired() {
-		return
+		return at
 	}
 	observed := p.refusal(at, "the lock although no client holds it")
 	if at.local {
 		p.trial.abort(observed)
 	}
 	p.trial.fail(liveness, c, observed)
+	return nil
 }
 
-// expectFreeAtOnce is expectFree, but it is only a weakness if p has to wait for the TTL.
-func (p *process) expectFreeAtOnce(c cause) {
-	tr := p.trial
-	if p.tryAcquire() {
+// expectFreeAfterTTL checks that A's failed call blocks neither B nor A for longer than the TTL.
+func (tr *trial) expectFreeAfterTTL(c cause) {
+	tr.outlastTTL()
+	tr.b.release(tr.b.expectFree(c))
+	if tr.a.ctx.Err() != nil {
+		tr.a.ctx, tr.a.cancel = context.WithCancel(context.Background())
+	}
+	if at := tr.a.try(tr.newCaller()); !at.acquired() && at.local {
+		tr.fail(liveness, stuckGate, "A cannot acquire the lock again, although it is free")
+	}
+}
+
+// expectFreeAtOnce checks that B can acquire the lock after a call of A has failed. It is only a
+// weakness if B has to wait for the TTL.
+func (tr *trial) expectFreeAtOnce(c cause) {
+	if tr.b.tryAcquire() {
 		return
 	}
-	wait := tr.observe(weakness, c, p.Name()+" has to wait for the TTL of a lock that no client holds")
-	tr.outlastTTL()
-	p.expectFree(keyNeverExpires)
+	wait := tr.observe(weakness, c, "B has to wait for the TTL of a lock that no client holds")
+	c.follows = slices.Concat(c.follows, keyNeverExpires.follows)
+	tr.expectFreeAfterTTL(c)
 	if !tr.adapter.AcceptTTLWait {
 		tr.stop(wait)
 	}

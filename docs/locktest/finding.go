@@ -7,7 +7,8 @@ type severity int
 
 const (
 	passed       severity = iota
-	notRun                // the scenario does not apply, or is skipped
+	notRun                // the scenario does not apply
+	skipped               // the adapter turns the scenario off
 	accepted              // a weakness that the adapter accepts
 	leftover              // the script passed, but the lock did not shut down afterwards
 	weakness              // the lock is blocked until its TTL expires
@@ -35,12 +36,26 @@ func worse(first, second finding) finding {
 
 func (f finding) isProblem() bool { return f.severity > accepted }
 
+// endsScenario reports whether further trials could find nothing worse, or could not run either.
+func (f finding) endsScenario() bool { return f.severity == safety || f.severity == inconclusive }
+
+// canExplain reports whether f is serious enough to be reported in place of other.
+func (f finding) canExplain(other finding) bool {
+	switch other.severity {
+	case safety:
+		return f.severity == safety
+	case liveness:
+		return f.isProblem() && f.severity != weakness
+	}
+	return f.isProblem()
+}
+
 func (f finding) result() Result {
 	result := Result{Scenario: f.scenario, Status: Failed, Report: f.report()}
 	switch f.severity {
 	case passed:
 		result.Status = Passed
-	case notRun, accepted:
+	case notRun, skipped, accepted:
 		result.Status = Skipped
 	case inconclusive:
 		result.Status = Errored
@@ -73,22 +88,22 @@ func linkRootCauses(findings []finding) {
 		if !f.isProblem() {
 			continue
 		}
-		if root := f.rootCause(findings, f.cause); root != &findings[i] {
+		if root := rootCause(findings, f, f.cause); root != &findings[i] {
 			findings[i].root = root
 		}
 	}
 }
 
-// rootCause returns the first finding with a cause that explains c, or else with c itself.
-func (f finding) rootCause(findings []finding, c cause) *finding {
+// rootCause returns the first finding that can explain f and has a cause that c follows from, or
+// else has c itself.
+func rootCause(findings []finding, f finding, c cause) *finding {
 	for _, deeper := range c.follows {
-		if root := f.rootCause(findings, deeper); root != nil {
+		if root := rootCause(findings, f, deeper); root != nil {
 			return root
 		}
 	}
 	for i, other := range findings {
-		hidesSafetyBug := f.severity == safety && other.severity != safety
-		if other.isProblem() && other.cause.bug == c.bug && !hidesSafetyBug {
+		if other.cause.bug == c.bug && other.canExplain(f) {
 			return &findings[i]
 		}
 	}
@@ -96,4 +111,4 @@ func (f finding) rootCause(findings []finding, c cause) *finding {
 }
 
 // blockedBy says why a scenario cannot run while the lock has another problem.
-func blockedBy(f finding) string { return f.scenario + " must pass first" }
+func blockedBy(f finding) string { return "see " + f.scenario }

@@ -51,7 +51,7 @@ func (l *link) admit() {
 	spinning := l.burst > maxBurst
 	l.mu.Unlock()
 	if spinning {
-		time.Sleep(l.trial.tick())
+		time.Sleep(max(l.trial.tick(), time.Second))
 	}
 }
 

@@ -8,9 +8,9 @@ package locktest
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"testing"
-	"time"
 )
 
 // Status is the outcome of a scenario.
@@ -38,7 +38,11 @@ func Test(t *testing.T, adapter Adapter) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fmt.Fprintln(t.Output(), summary(findings))
+	out := t.Output()
+	if !slices.ContainsFunc(findings, finding.isProblem) && !testing.Verbose() {
+		out = os.Stdout // A test that passes discards its output, and with it what was not tested.
+	}
+	fmt.Fprintln(out, summary(findings))
 	for _, f := range findings {
 		t.Run(f.scenario, func(t *testing.T) {
 			switch result := f.result(); {
@@ -88,21 +92,23 @@ func examine(t *testing.T, adapter Adapter) ([]finding, error) {
 	return findings, nil
 }
 
+const listedInSkip = "listed in Adapter.Skip"
+
 // check returns the scenario's most severe finding.
 func (s scenario) check(t *testing.T, adapter Adapter) finding {
 	if slices.Contains(adapter.Skip, s.name) {
-		return finding{scenario: s.name, severity: notRun, evidence: "listed in Adapter.Skip"}
+		return finding{scenario: s.name, severity: skipped, evidence: listedInSkip}
 	}
 	if !adapter.declares(s.needs) {
 		reason := "needs Adapter." + string(s.needs)
 		return finding{scenario: s.name, severity: notRun, evidence: reason}
 	}
 	var worst finding
-	for _, ttl := range s.ttls(adapter) {
-		for _, script := range s.scripts {
-			if worst.severity < inconclusive {
-				worst = worse(worst, script.explore(t, adapter, ttl))
-			}
+	for _, script := range s.scripts {
+		f := s.explore(t, adapter, script)
+		worst = worse(worst, f)
+		if f.endsScenario() {
+			break
 		}
 	}
 	worst.scenario = s.name
@@ -114,13 +120,14 @@ func (s scenario) check(t *testing.T, adapter Adapter) finding {
 const maxFaultedCommands = 12
 
 // explore runs the script with its fault at the lock's first command, then at the second, and so
-// on until the lock has a serious problem or sends no further command.
-func (s script) explore(t *testing.T, adapter Adapter, ttl time.Duration) finding {
+// on until the lock sends no further command. It returns the most severe finding.
+func (s scenario) explore(t *testing.T, adapter Adapter, script script) finding {
 	var worst finding
 	for position := 1; position <= maxFaultedCommands; position++ {
-		tr := newTrial(adapter, ttl, position)
-		worst = worse(worst, tr.run(t, s))
-		if worst.severity >= inconclusive || !tr.faultFired.Load() {
+		tr := newTrial(s, adapter, position)
+		f := tr.run(t, script)
+		worst = worse(worst, f)
+		if f.endsScenario() || !tr.faultFired.Load() {
 			break
 		}
 	}

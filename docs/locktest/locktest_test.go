@@ -191,6 +191,12 @@ func TestBugFailsTheCallersTest(t *testing.T) {
 	assert.Contains(t, string(out), "failed to dial", "go-redis's logger must stay enabled")
 }
 
+func TestPassPrintsItsVerdict(t *testing.T) {
+	out, err := exec.Command(os.Args[0], "-test.run=^TestMyLock$").CombinedOutput()
+	require.NoError(t, err)
+	assert.Contains(t, string(out), "verdict: safe\n\nnot tested: ")
+}
+
 func TestImportRegistersNoFlags(t *testing.T) {
 	flag.VisitAll(func(f *flag.Flag) {
 		assert.True(t, strings.HasPrefix(f.Name, "test."), "flag -%s", f.Name)

@@ -100,6 +100,14 @@ func (h hold) acquire() error {
 	return nil
 }
 
+// setNX is the textbook acquire, which does not recognise its own token.
+func (h hold) setNX() error {
+	if ok, err := h.Redis.SetNX(h.ctx, h.Name, h.token, h.TTL).Result(); err != nil || !ok {
+		return errBusy
+	}
+	return nil
+}
+
 func (h hold) release() error {
 	_, err := watchdog.Release(h.ctx, h.Redis, h.Name, h.token)
 	return err

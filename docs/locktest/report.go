@@ -30,7 +30,7 @@ func (tr *trial) observe(s severity, c cause, observed string) finding {
 	return finding{severity: s, cause: c, evidence: evidence}
 }
 
-// lacksScript reports whether a client has left a NOSCRIPT reply unanswered. A lock that loads its
+// lacksScript reports whether a client has given up after a NOSCRIPT reply. A lock that loads its
 // scripts under a sync.Once does that in every trial but the first, whatever the fault.
 func (tr *trial) lacksScript() bool {
 	events := tr.world.History().Events
@@ -38,11 +38,11 @@ func (tr *trial) lacksScript() bool {
 		if !strings.HasPrefix(e.Reply, "NOSCRIPT") || strings.HasSuffix(e.Reply, sim.LostSuffix) {
 			continue
 		}
-		answers := func(next sim.Event) bool {
+		continues := func(next sim.Event) bool {
 			sendsOrIsStopped := next.Kind == sim.Command || next.Kind == sim.Fault
 			return next.Client == e.Client && next.At == e.At && sendsOrIsStopped
 		}
-		if !slices.ContainsFunc(events[i+1:], answers) {
+		if !slices.ContainsFunc(events[i+1:], continues) {
 			return true
 		}
 	}

@@ -1,13 +1,15 @@
 package locktest
 
-import "time"
-
 // scenario is a kind of fault, and what a lock must guarantee in spite of it.
 type scenario struct {
-	name     string
-	needs    capability // empty if the scenario applies to every lock
-	scripts  []script   // each runs in trials of its own
-	shortTTL bool       // also run with shortTTL, unless the adapter has a TTL
+	name    string
+	needs   capability
+	scripts []script // each runs in trials of its own
+
+	// slowClient gives Env.Redis a read timeout of one TTL, unless the adapter sets the TTL. With a
+	// TTL of a few seconds, that is go-redis's default. At 30 seconds, the default timeout comes
+	// early enough to hide that the holder has no deadline.
+	slowClient bool
 }
 
 // script is a sequence of actions, faults and checks.
@@ -25,8 +27,8 @@ var scenarios = []scenario{
 	newScenario("RedisRejectsCommands", anyLock, redisRejectsCommands),
 	newScenario("ScriptCacheLost", anyLock, scriptCacheLost),
 	newScenario("CrashDuringAcquire", anyLock, crashAfterAcquire, crashDuringAcquire),
-	newScenario("LateRelease", anyLock, lateRelease),
-	newScenario("TokenReuse", anyLock, tokenReuse, secondCaller),
+	newScenario("LateRelease", anyLock, lateRelease, rejectedLateRelease),
+	newScenario("TokenReuse", anyLock, secondCaller, tokenReuse),
 	newScenario("PauseDuringRelease", anyLock, pauseDuringRelease),
 	newScenario("LostAcquireReply", anyLock, lostAcquireReply),
 	newScenario("LostReleaseReply", anyLock, lostReleaseReply),
@@ -44,31 +46,12 @@ var scenarios = []scenario{
 	newScenario("WatchdogReuse", renews, watchdogReuse),
 	newScenario("LostKey", reportsLoss, lostKey),
 	{
-		name:     "PartitionedHolder",
-		needs:    reportsLoss,
-		scripts:  []script{partitionedHolder},
-		shortTTL: true,
+		name:       "PartitionedHolder",
+		needs:      reportsLoss,
+		scripts:    []script{partitionedHolder},
+		slowClient: true,
 	},
 	newScenario("SlowReply", reportsLoss, slowReply),
 	newScenario("Reentry", reentrant, reentry),
 	newScenario("LateReentry", reentrant, lateReentry),
-}
-
-const (
-	defaultTTL = 30 * time.Second
-
-	// shortTTL expires before a client with default timeouts gives up on a request. At the default
-	// TTL, that error can hide that the holder has no deadline of its own.
-	shortTTL = 3 * time.Second
-)
-
-// ttls returns the TTLs that the scenario runs with.
-func (s scenario) ttls(adapter Adapter) []time.Duration {
-	switch {
-	case adapter.TTL != 0:
-		return []time.Duration{adapter.TTL}
-	case s.shortTTL:
-		return []time.Duration{defaultTTL, shortTTL}
-	}
-	return []time.Duration{defaultTTL}
 }

@@ -6,7 +6,7 @@ func mutualExclusion(tr *trial) {
 	sentByOthers := tr.b.link.sent() + tr.c.link.sent()
 	held := tr.a.acquire()
 	if held.local && tr.b.link.sent()+tr.c.link.sent() > sentByOthers {
-		tr.abort(sharedClient)
+		tr.abort(sharedClient) // the client of the last call of New
 	}
 	sent := tr.a.link.sent()
 	tr.sleep(tr.ttl / 2) // long enough to expose a TTL in the wrong unit
@@ -18,7 +18,7 @@ func mutualExclusion(tr *trial) {
 		tr.abort("the lock sends its commands through neither Env.Redis nor Env.Dial")
 	}
 	if tr.b.link.sent() == 0 {
-		tr.abort(sharedClient)
+		tr.abort(sharedClient) // the client of the first call of New
 	}
 	tr.a.expectBusy(tr.b, notExclusive)
 	tr.c.expectBusy(tr.b, refusalDeletes)
@@ -75,7 +75,9 @@ func redisRejectsCommands(tr *trial) {
 
 func expectFailClosed(tr *trial) {
 	attempt := tr.a.startAcquire()
-	attempt.expectReturn(retriesForever)
+	if attempt.blocks() {
+		tr.fail(liveness, retriesForever, attempt.blockage())
+	}
 	if attempt.acquired() {
 		tr.fail(safety, failsOpen, "A acquires the lock although Redis has not stored it")
 	}
@@ -100,12 +102,12 @@ func lostAcquireReply(tr *trial) {
 	attempt := tr.a.startAcquire()
 	tr.awaitFaultIn(attempt.call)
 	if !attempt.acquired() {
-		tr.b.expectFreeAtOnce(orphanedKey)
+		tr.expectFreeAtOnce(orphanedKey)
 		return
 	}
 	tr.b.expectBusy(tr.a, failsOpen)
 	tr.a.release(attempt)
-	tr.b.expectFreeAtOnce(countedTwice)
+	tr.expectFreeAtOnce(countedTwice)
 }
 
 func cancelledDuringAcquire(tr *trial) {
@@ -116,7 +118,7 @@ func cancelledDuringAcquire(tr *trial) {
 	tr.sleep(tr.tick() / 10)
 	tr.a.Resume()
 	if !attempt.acquired() {
-		tr.b.expectFreeAtOnce(abandonedKey)
+		tr.expectFreeAtOnce(abandonedKey)
 	}
 }
 

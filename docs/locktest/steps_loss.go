@@ -15,10 +15,10 @@ func lostKey(tr *trial) {
 }
 
 func partitionedHolder(tr *trial) {
-	held := tr.a.try(tr.newCaller())
-	if !held.acquired() {
-		return // The lock refuses a short TTL.
+	if tr.hasSlowClient() {
+		tr.a.note("has a ReadTimeout of " + tr.ttl.String())
 	}
+	held := tr.a.acquire()
 	tr.sleep(tr.ttl * 2 / 5)
 	tr.a.dropRequests()
 	expectLossBeforeExpiry(tr, held, noDeadline)
@@ -32,7 +32,8 @@ func slowReply(tr *trial) {
 	tr.sleep(2 * tr.tick())
 	tr.a.dropRequests()
 	tr.a.Resume()
-	if attempt.acquired() {
+	// Without a read timeout, an acquire of several commands blocks in the partition.
+	if !attempt.blocks() && attempt.acquired() {
 		expectLossBeforeExpiry(tr, attempt, lateDeadline)
 	}
 }
@@ -40,10 +41,8 @@ func slowReply(tr *trial) {
 // expectLossBeforeExpiry has B try the lock at the instant when A is told to stop.
 func expectLossBeforeExpiry(tr *trial, held *attempt, c cause) {
 	if !tr.a.awaitLoss(held, 2*tr.ttl) {
-		if tr.b.tryAcquire() { // false if the lock has a longer TTL of its own
-			tr.fail(safety, c, "B acquires the lock, and A has not been told to stop")
-		}
-		return
+		tr.b.acquireExpired()
+		tr.fail(safety, c, "B acquires the lock, and A has not been told to stop")
 	}
 	told := time.Now()
 	// If B retries for a while, it may rightly succeed at a later instant.

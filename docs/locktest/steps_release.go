@@ -2,9 +2,27 @@ package locktest
 
 func lateRelease(tr *trial) {
 	stale := tr.a.acquire()
+	value := tr.storedValue()
 	tr.mustTakeOver(tr.b)
+	ifAcquired := uncheckedRelease
+	if value != "" && value == tr.storedValue() {
+		ifAcquired = constantToken
+	}
 	tr.a.release(stale)
-	tr.c.expectBusy(tr.b, uncheckedRelease)
+	tr.c.expectBusy(tr.b, ifAcquired)
+}
+
+// rejectedLateRelease is a late release whose first command gets an error.
+func rejectedLateRelease(tr *trial) {
+	stale := tr.a.acquire()
+	tr.mustTakeOver(tr.b)
+	tr.a.PauseAfter(tr.faultPoint())
+	tr.redis.FailCommands(outage)
+	release := tr.a.startUnlock(tr.a.ctx, stale)
+	tr.redis.Recover()
+	tr.a.Resume()
+	tr.a.awaitRelease(release)
+	tr.c.expectBusy(tr.b, fallbackDelete)
 }
 
 // tokenReuse is a late release in which both holders are in the same process. They even run on the
@@ -28,7 +46,7 @@ func tokenReuse(tr *trial) {
 func secondCaller(tr *trial) {
 	held := tr.a.acquire()
 	if tr.a.tryAcquire() {
-		tr.fail(safety, sharedToken, "two callers in A hold the lock")
+		tr.fail(safety, sharedOwner, "two callers in A hold the lock")
 	}
 	tr.a.release(held)
 	tr.b.expectFree(sharedToken)
@@ -41,7 +59,7 @@ func pauseDuringRelease(tr *trial) {
 	tr.awaitFaultIn(release)
 	tr.mustTakeOver(tr.b)
 	tr.a.Resume()
-	_ = release.result()
+	tr.a.awaitRelease(release)
 	tr.c.expectBusy(tr.b, releaseRace)
 }
 
@@ -54,7 +72,7 @@ func lostReleaseReply(tr *trial) {
 	tr.awaitFaultIn(release)
 	deleted := tr.b.tryAcquire() // false if the fault hit a command before the delete
 	tr.a.Resume()
-	_ = release.result()
+	tr.a.awaitRelease(release)
 	if deleted {
 		tr.c.expectBusy(tr.b, resentRelease)
 	}
@@ -66,9 +84,8 @@ func failedRelease(tr *trial) {
 	tr.redis.FailCommands(outage)
 	release := tr.a.startRelease(held)
 	tr.redis.Recover()
-	_ = release.result()
-	tr.outlastTTL()
-	tr.b.expectFree(watchdogSurvives)
+	tr.a.awaitRelease(release)
+	tr.expectFreeAfterTTL(watchdogSurvives)
 }
 
 // outage is an error that no client retries by itself.
@@ -86,5 +103,5 @@ func cancelledBeforeRelease(tr *trial) {
 	held := tr.a.acquire()
 	tr.a.cancelContext()
 	tr.a.release(held)
-	tr.b.expectFreeAtOnce(cancelledRelease)
+	tr.expectFreeAtOnce(cancelledRelease)
 }

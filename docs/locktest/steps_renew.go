@@ -77,23 +77,23 @@ func crashAfterRenewal(tr *trial) {
 	tr.b.expectFree(renewalTooLong)
 }
 
-// failedRenewal rejects one renewal. A must try again or be told. A retry that comes too late is
+// failedRenewal rejects one renewal. A must try again later or be told. A retry that comes too late is
 // not a bug, because a longer outage would defeat any interval.
 func failedRenewal(tr *trial) {
 	held := tr.a.acquire()
 	tr.a.PauseBefore(tr.faultPoint())
 	tr.awaitBackgroundFault()
-	sent := tr.a.link.sent()
 	tr.redis.FailCommands(outage)
 	tr.a.Resume()
 	tr.redis.Recover()
+	sent := tr.a.link.sent()
 	if !tr.a.awaitLoss(held, tr.expiryTime()) && tr.a.link.sent() == sent {
 		tr.b.expectBusy(tr.a, watchdogGivesUp)
 	}
 }
 
-// cancelledWhileHolding ends the acquire's context, as a timeout for the acquire would. A must keep
-// the lock or be told.
+// cancelledWhileHolding cancels the acquire's context, as a timeout for the acquire would. A must
+// keep the lock or be told.
 func cancelledWhileHolding(tr *trial) {
 	held := tr.a.acquire()
 	tr.a.cancelContext()
@@ -107,7 +107,7 @@ func releaseAfterLoss(tr *trial) {
 	held := tr.a.acquire()
 	tr.mustTakeOver(tr.b)
 	tr.sleep(tr.ttl)
-	tr.a.startRelease(held).expectReturn(blockedRelease)
+	tr.a.release(held)
 }
 
 func watchdogReuse(tr *trial) {

@@ -11,7 +11,7 @@ import (
 func summary(findings []finding) string {
 	var roots []finding
 	for _, f := range findings {
-		if f.severity >= accepted && f.root == nil {
+		if f.severity >= skipped && f.root == nil {
 			roots = append(roots, f)
 		}
 	}
@@ -49,20 +49,21 @@ var kinds = []kind{
 	{[]severity{inconclusive}, "error", "errors"},
 	{[]severity{weakness}, "liveness weakness", "liveness weaknesses"},
 	{[]severity{accepted}, "accepted weakness", "accepted weaknesses"},
+	{[]severity{skipped}, "scenario skipped", "scenarios skipped"},
 }
 
 func kindIndex(s severity) int {
 	return slices.IndexFunc(kinds, func(k kind) bool { return slices.Contains(k.severities, s) })
 }
 
-// verdict says "safe" only if no problem can have kept a scenario from its safety checks.
+// verdict says "safe" only if nothing can have kept a scenario from its safety checks.
 func verdict(findings, roots []finding) string {
 	switch {
 	case has(findings, safety):
 		return "unsafe, with " + count(roots)
 	case has(findings, inconclusive) || findings[0].severity == liveness:
 		return "inconclusive, with " + count(roots)
-	case has(findings, liveness) || has(findings, leftover):
+	case has(findings, liveness) || has(findings, leftover) || has(findings, skipped):
 		return "no safety bug found, but " + count(roots)
 	case len(roots) > 0:
 		return "safe, with " + count(roots)
@@ -103,7 +104,7 @@ func notTested(findings []finding) []string {
 		reason := f.evidence
 		if f.severity == inconclusive && f.root != nil {
 			reason = blockedBy(*f.root)
-		} else if f.severity != notRun {
+		} else if f.severity != notRun && f.severity != skipped {
 			continue
 		}
 		if scenarios[reason] == nil {
@@ -114,7 +115,7 @@ func notTested(findings []finding) []string {
 	var lines []string
 	for _, reason := range reasons {
 		what := strings.Join(scenarios[reason], ", ")
-		if n := len(scenarios[reason]); n > 3 {
+		if n := len(scenarios[reason]); n > 3 && reason != listedInSkip {
 			what = fmt.Sprint(n, " scenarios")
 		}
 		lines = append(lines, "not tested: "+what+" ("+reason+")")

@@ -14,14 +14,15 @@ import (
 
 // textbook is SET NX PX with a Lua release.
 func textbook(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
-	token := rand.Text()
-	if ok, err := env.Redis.SetNX(ctx, env.Name, token, env.TTL).Result(); err != nil || !ok {
-		return locktest.Lock{}, errBusy
-	}
-	unlock := func(ctx context.Context) error {
-		return hold{Env: env, ctx: ctx, token: token}.release()
-	}
-	return locktest.Lock{Unlock: unlock}, nil
+	h := hold{Env: env, ctx: ctx, token: rand.Text()}
+	return locktest.Lock{Unlock: func(context.Context) error { return h.release() }}, h.setNX()
+}
+
+func summaryOf(t *testing.T, adapter locktest.Adapter) string {
+	t.Helper()
+	summary, err := locktest.Summary(t, adapter)
+	require.NoError(t, err)
+	return summary
 }
 
 func TestVerdict(t *testing.T) {
@@ -33,11 +34,13 @@ func TestVerdict(t *testing.T) {
 		"unsafe, with 1 safety bug and 1 liveness weakness": {New: chapter("02")},
 		"unsafe, with 1 safety bug and 1 liveness bug":      {New: chapter("01")},
 		"no safety bug found, but 1 liveness bug":           survivesRelease.adapter(),
-		"inconclusive, with 1 liveness bug":                 microseconds.adapter(),
+		"no safety bug found, but 1 scenario skipped": {
+			New: chapter("03"), Skip: []string{"LateRelease"},
+		},
+		"inconclusive, with 1 liveness bug": microseconds.adapter(),
 	} {
 		t.Run(want, func(t *testing.T) {
-			summary, err := locktest.Summary(t, adapter)
-			require.NoError(t, err)
+			summary := summaryOf(t, adapter)
 			verdict, _, _ := strings.Cut(summary, "\n")
 			assert.Equal(t, "verdict: "+want, verdict, summary)
 		})
@@ -47,11 +50,10 @@ func TestVerdict(t *testing.T) {
 func TestSummarySaysWhatWasNotTested(t *testing.T) {
 	adapter := microseconds.adapter()
 	adapter.Skip = []string{"LateRelease"}
-	summary, err := locktest.Summary(t, adapter)
-	require.NoError(t, err)
+	summary := summaryOf(t, adapter)
 	assert.Contains(t, summary, "not tested: LateRelease (listed in Adapter.Skip)")
 	assert.Contains(t, summary, "not tested: Reentry, LateReentry (needs Adapter.Reentrant)")
-	assert.Contains(t, summary, "not tested: LateRenewal (CrashAfterRenewal must pass first)")
+	assert.Contains(t, summary, "not tested: LateRenewal (see CrashAfterRenewal)")
 }
 
 func TestWeaknessesFailUntilAccepted(t *testing.T) {
@@ -71,6 +73,24 @@ func TestAcceptTTLWaitAcceptsNothingWorse(t *testing.T) {
 	}
 }
 
+// The watchdog outlives a release that is cancelled, so others wait for ever and not for the TTL.
+func TestUnboundedWaitKeepsItsCause(t *testing.T) {
+	tryLock := func(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
+		lock, err := parts{watch: keepRenewing}.new(env)(ctx)
+		unlock := func(ctx context.Context) error {
+			if ctx.Err() != nil {
+				env.Cleanup(func() { _ = lock.Unlock(ctx) })
+				return ctx.Err()
+			}
+			return lock.Unlock(ctx)
+		}
+		return locktest.Lock{Unlock: unlock}, err
+	}
+	adapter := locktest.Adapter{New: stateless(tryLock), Renews: true, AcceptTTLWait: true}
+	assert.Contains(t, summaryOf(t, adapter),
+		"liveness bug in CancelledBeforeRelease\nlikely bug: the release uses the caller's")
+}
+
 func TestFailureThatFollowsNamesTheRootCause(t *testing.T) {
 	result := resultOf(t, plainDelete.adapter(), "TokenReuse")
 	assert.Equal(t, locktest.Failed, result.Status)
@@ -80,7 +100,6 @@ func TestFailureThatFollowsNamesTheRootCause(t *testing.T) {
 func TestSkippingARootCauseDoesNotAcceptWhatFollows(t *testing.T) {
 	adapter := plainDelete.adapter()
 	adapter.Skip = []string{"LateRelease"}
-	summary, err := locktest.Summary(t, adapter)
-	require.NoError(t, err)
+	summary := summaryOf(t, adapter)
 	assert.Contains(t, summary, "verdict: unsafe")
 }

@@ -1,6 +1,7 @@
 package locktest
 
 import (
+	"cmp"
 	"runtime"
 	"slices"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 
 // trial is one execution of a script, with one Redis and three processes.
 type trial struct {
+	scenario scenario
 	adapter  Adapter
 	ttl      time.Duration
 	position int // the command at which the fault is injected, counted from 1
@@ -32,8 +34,14 @@ type trial struct {
 	bubble     atomic.Value // the bubble's label in a stack trace
 }
 
-func newTrial(adapter Adapter, ttl time.Duration, position int) *trial {
-	return &trial{adapter: adapter, ttl: ttl, position: position, outcome: make(chan finding, 1)}
+func newTrial(s scenario, adapter Adapter, position int) *trial {
+	return &trial{
+		scenario: s,
+		adapter:  adapter,
+		ttl:      cmp.Or(adapter.TTL, defaultTTL),
+		position: position,
+		outcome:  make(chan finding, 1),
+	}
 }
 
 // simulate sets up the world and runs the script in it.
@@ -64,6 +72,17 @@ func (tr *trial) processes() []*process { return []*process{tr.a, tr.b, tr.c} }
 // happened reports whether the history has a matching event.
 func (tr *trial) happened(matches func(sim.Event) bool) bool {
 	return slices.ContainsFunc(tr.world.History().Events, matches)
+}
+
+// storedValue returns the value of the lock's key, which is the last one that was given a TTL. It
+// returns "" if that key is not a string.
+func (tr *trial) storedValue() string {
+	for _, e := range slices.Backward(tr.world.History().Events) {
+		if e.Kind == sim.Command && e.TTL > 0 {
+			return tr.redis.Value(e.Key)
+		}
+	}
+	return ""
 }
 
 // faultPoint matches the command at the trial's position, counted from now.
@@ -119,6 +138,9 @@ func (tr *trial) awaitBackgroundFault() {
 
 // tick is the time between two actions of a script: one second with the default TTL.
 func (tr *trial) tick() time.Duration { return tr.ttl / 30 }
+
+// patience is how long a call may take.
+func (tr *trial) patience() time.Duration { return 2*tr.ttl + time.Minute }
 
 func (tr *trial) sleep(d time.Duration) { tr.world.AdvanceTo(tr.world.Now() + d) }
 

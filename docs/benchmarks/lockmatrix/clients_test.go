@@ -3,6 +3,7 @@ package lockmatrix
 import (
 	"context"
 	"testing"
+	"time"
 
 	redisv8 "github.com/go-redis/redis/v8"
 	redigo "github.com/gomodule/redigo/redis"
@@ -27,9 +28,7 @@ func newWithRedigo(env locktest.Env) locktest.TryLock {
 }
 
 func newWithPrivateField(env locktest.Env) locktest.TryLock {
-	locker := NewLocker("127.0.0.1:1") // An IP address needs no DNS lookup.
-	locker.client.Close()
-	locker.client = env.Redis
+	locker := &Locker{client: env.Redis}
 	return adaptLocker(locker, env)
 }
 
@@ -41,6 +40,17 @@ func newWithGlobal(env locktest.Env) locktest.TryLock {
 			globalClient = env.Redis
 			return release(ctx, env.Name, token)
 		}
+		return locktest.Lock{Unlock: unlock}, err
+	}
+}
+
+func newWithWaiting(env locktest.Env) locktest.TryLock {
+	locker := &Locker{client: env.Redis}
+	return func(ctx context.Context) (locktest.Lock, error) {
+		ctx, cancel := context.WithCancel(ctx)
+		timeout := time.AfterFunc(env.TTL/10, cancel)
+		defer timeout.Stop() // Not WithTimeout, which would also stop a watchdog that uses ctx.
+		unlock, err := locker.Lock(ctx, env.Name, env.TTL)
 		return locktest.Lock{Unlock: unlock}, err
 	}
 }
@@ -57,6 +67,7 @@ func TestRecipes(t *testing.T) {
 		{"go-redis v8", newWithV8, []string{lostReply, cancelled, "CancelledDuringAcquire"}},
 		{"redigo", newWithRedigo, []string{lostReply}},
 		{"private field", newWithPrivateField, []string{lostReply, cancelled}},
+		{"waiting", newWithWaiting, []string{lostReply, cancelled}},
 		{"global", newWithGlobal, []string{lostReply, cancelled}},
 	} {
 		t.Run(test.name, func(t *testing.T) {

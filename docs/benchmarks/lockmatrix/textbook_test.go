@@ -52,24 +52,36 @@ func adaptRedigo(pool *redigo.Pool, env locktest.Env) locktest.TryLock {
 	}
 }
 
-// Locker creates its own client.
+// Locker keeps its client to itself.
 type Locker struct{ client *redis.Client }
 
-func NewLocker(addr string) *Locker {
-	return &Locker{client: redis.NewClient(&redis.Options{Addr: addr})}
+type unlockFunc = func(context.Context) error
+
+func (l *Locker) tryLock(ctx context.Context, key string, ttl time.Duration) (unlockFunc, error) {
+	token := rand.Text()
+	ok, err := l.client.SetNX(ctx, key, token, ttl).Result()
+	if err != nil || !ok {
+		return nil, errors.Join(errBusy, err)
+	}
+	return func(ctx context.Context) error {
+		return l.client.Eval(ctx, releaseScript, []string{key}, token).Err()
+	}, nil
+}
+
+// Lock waits for the lock until ctx is done.
+func (l *Locker) Lock(ctx context.Context, key string, ttl time.Duration) (unlockFunc, error) {
+	for {
+		if unlock, err := l.tryLock(ctx, key, ttl); err == nil || ctx.Err() != nil {
+			return unlock, err
+		}
+		time.Sleep(time.Second)
+	}
 }
 
 func adaptLocker(locker *Locker, env locktest.Env) locktest.TryLock {
 	return func(ctx context.Context) (locktest.Lock, error) {
-		token := rand.Text()
-		ok, err := locker.client.SetNX(ctx, env.Name, token, env.TTL).Result()
-		if err != nil || !ok {
-			return locktest.Lock{}, errors.Join(errBusy, err)
-		}
-		unlock := func(ctx context.Context) error {
-			return locker.client.Eval(ctx, releaseScript, []string{env.Name}, token).Err()
-		}
-		return locktest.Lock{Unlock: unlock}, nil
+		unlock, err := locker.tryLock(ctx, env.Name, env.TTL)
+		return locktest.Lock{Unlock: unlock}, err
 	}
 }
 
