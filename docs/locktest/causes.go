@@ -95,6 +95,9 @@ var (
 		"the renewal does not compare its token atomically", constantToken)
 	renewalTooLong = newCause(renew04,
 		"the renewal sets too long a TTL: check its unit", ttlTooLong)
+	loserRenews = newCause(do04,
+		"a failed attempt starts a watchdog, which renews the holder's key",
+		ttlTooLong, renewalTooLong)
 	noRenewal = newCause(watch04,
 		"the watchdog does not keep the key alive: check its interval and TTL, and that its "+
 			"context is not cancelled")
@@ -126,6 +129,8 @@ var (
 		"the deadline does not count from when the command was sent", noDeadline)
 	noReentry = newCause(acquire05,
 		"the lock does not track its owner and the nesting depth")
+	releasedTwice = newCause(acquire05,
+		"a resent release is counted twice: give each hold a token instead of counting")
 	localReentry = newCause(acquire05,
 		"reentry trusts local state without checking Redis")
 )

@@ -84,6 +84,28 @@ func TestIndependentBugsAreAllReported(t *testing.T) {
 	}
 }
 
+func TestConstantTokenDoesNotHideABareExpire(t *testing.T) {
+	lock := parts{token: func() string { return "locked" }, acquire: hold.setNX, watch: bareExpire}
+	assert.Contains(t, summaryOf(t, lock.adapter()), "safety bug in LateRenewal")
+}
+
+func TestWatchdogOfAFailedAttempt(t *testing.T) {
+	lock := parts{watch: keepRenewing, acquire: func(h hold) error {
+		err := h.acquire()
+		if errors.Is(err, errBusy) {
+			go bareExpire(h)
+		}
+		return err
+	}}
+	assert.Regexp(t, "CrashAfterRenewal\nlikely bug: a failed attempt", summaryOf(t, lock.adapter()))
+}
+
+func TestCountedHoldsAreNotIdempotent(t *testing.T) {
+	summary := summaryOf(t, locktest.Adapter{New: stateless(countsHolds), Reentrant: true})
+	assert.Regexp(t, "safety bug in Reentry\nlikely bug: a resent release", summary)
+	assert.Regexp(t, "weakness in LostAcquireReply\nlikely bug: a resent acquire", summary)
+}
+
 func TestEveryFixIsInALockGo(t *testing.T) {
 	source, err := os.ReadFile("causes.go")
 	require.NoError(t, err)
@@ -217,6 +239,23 @@ func overwritesToken(env locktest.Env) locktest.TryLock {
 	}.new(env)
 }
 
+// countsHolds is a reentrant lock that keeps the nesting depth in Redis.
+func countsHolds(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
+	const script = `
+		if redis.call('EXISTS', KEYS[1]) > redis.call('HEXISTS', KEYS[1], ARGV[1]) then return end
+		if redis.call('HINCRBY', KEYS[1], ARGV[1], ARGV[2]) <= 0 then redis.call('DEL', KEYS[1]) end
+		return redis.call('PEXPIRE', KEYS[1], ARGV[3])`
+	owner := rand.Text()
+	add := func(n int) error {
+		ctx := context.WithoutCancel(ctx)
+		return env.Redis.Eval(ctx, script, []string{env.Name}, owner, n, env.TTL.Milliseconds()).Err()
+	}
+	var lock locktest.Lock
+	lock.Unlock = func(context.Context) error { return add(-1) }
+	lock.Reenter = func(context.Context) (locktest.Lock, error) { return lock, add(1) }
+	return lock.Reenter(ctx)
+}
+
 // Bugs in Extend and in the watchdog.
 var (
 	ignoresRefusal = parts{extend: func(h hold, ttl time.Duration) error {
@@ -250,6 +289,12 @@ var (
 		}
 	}}
 )
+
+func bareExpire(h hold) {
+	for h.sleep(h.TTL / 3) {
+		h.Redis.PExpire(h.ctx, h.Name, h.TTL)
+	}
+}
 
 func renewUntilError(h hold) {
 	for h.sleep(h.TTL / 3) {

@@ -74,13 +74,13 @@ func (tr *trial) expectFreeAfterTTL(c cause) {
 }
 
 // expectFreeAtOnce checks that B can acquire the lock after a call of A has failed. It is only a
-// weakness if B has to wait for the TTL.
-func (tr *trial) expectFreeAtOnce(c cause) {
+// weakness if B has to wait for the TTL. A longer wait may also follow from the further causes.
+func (tr *trial) expectFreeAtOnce(c cause, further ...cause) {
 	if tr.b.tryAcquire() {
 		return
 	}
 	wait := tr.observe(weakness, c, "B has to wait for the TTL of a lock that no client holds")
-	c.follows = slices.Concat(c.follows, keyNeverExpires.follows)
+	c.follows = slices.Concat(c.follows, []cause{ttlTooLong, ttlSetLater, renewalTooLong}, further)
 	tr.expectFreeAfterTTL(c)
 	if !tr.adapter.AcceptTTLWait {
 		tr.stop(wait)

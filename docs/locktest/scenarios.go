@@ -38,7 +38,7 @@ var scenarios = []scenario{
 	newScenario("LateExtend", extends, lateExtend),
 	newScenario("ExtendWithNegativeTTL", extends, extendWithNegativeTTL),
 	newScenario("WorkOutlivesTTL", renews, workOutlivesTTL, secondWorkOutlivesTTL),
-	newScenario("CrashAfterRenewal", renews, crashAfterRenewal),
+	newScenario("CrashAfterRenewal", renews, crashAfterRenewal, crashAfterRefusal),
 	newScenario("FailedRenewal", renews, failedRenewal),
 	newScenario("CancelledWhileHolding", renews, cancelledWhileHolding),
 	newScenario("LateRenewal", renews, lateRenewal),
@@ -52,6 +52,6 @@ var scenarios = []scenario{
 		slowClient: true,
 	},
 	newScenario("SlowReply", reportsLoss, slowReply),
-	newScenario("Reentry", reentrant, reentry),
+	newScenario("Reentry", reentrant, reentry, lostInnerReleaseReply),
 	newScenario("LateReentry", reentrant, lateReentry),
 }

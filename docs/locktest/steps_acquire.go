@@ -121,26 +121,3 @@ func cancelledDuringAcquire(tr *trial) {
 		tr.expectFreeAtOnce(abandonedKey)
 	}
 }
-
-func reentry(tr *trial) {
-	outer := tr.a.acquire()
-	inner := tr.a.startReenter(outer)
-	if !inner.acquired() {
-		tr.fail(liveness, noReentry, "A is blocked by its own lock")
-	}
-	tr.a.release(inner)
-	tr.b.expectBusy(tr.a, noReentry)
-	tr.a.release(outer)
-	tr.b.expectFree(noReentry)
-}
-
-func lateReentry(tr *trial) {
-	outer := tr.a.acquire()
-	tr.a.dropRequests()
-	tr.outlastTTL()
-	tr.b.acquireExpired()
-	tr.a.reconnect()
-	if tr.a.startReenter(outer).acquired() {
-		tr.fail(safety, localReentry, "A reenters the lock while B holds it")
-	}
-}

@@ -103,5 +103,5 @@ func cancelledBeforeRelease(tr *trial) {
 	held := tr.a.acquire()
 	tr.a.cancelContext()
 	tr.a.release(held)
-	tr.expectFreeAtOnce(cancelledRelease)
+	tr.expectFreeAtOnce(cancelledRelease, watchdogSurvives)
 }

@@ -1,6 +1,7 @@
 package locktest
 
 import (
+	"strings"
 	"time"
 
 	"example.com/redislock/internal/sim"
@@ -42,9 +43,16 @@ func expectNoForeignRenewal(tr *trial, c cause) {
 	if tr.happened(longTTL) {
 		tr.c.requireExpired(at) // B's key would have survived without A.
 	}
-	if !at.acquired() {
-		tr.fail(safety, c, "A renewed a key that belonged to B")
+	if at.acquired() {
+		return
 	}
+	bareExpire := func(e sim.Event) bool {
+		return e.Client == "A" && e.Before == "B" && strings.Contains(e.Text, "EXPIRE")
+	}
+	if tr.happened(bareExpire) {
+		c.follows = nil // Outside a script, even a unique token would not make it atomic.
+	}
+	tr.fail(safety, c, "A renewed a key that belonged to B")
 }
 
 func extendWithNegativeTTL(tr *trial) {
@@ -75,6 +83,15 @@ func crashAfterRenewal(tr *trial) {
 	tr.a.Crash()
 	tr.outlastTTL()
 	tr.b.expectFree(renewalTooLong)
+}
+
+// crashAfterRefusal checks that a client that did not get the lock does not renew it.
+func crashAfterRefusal(tr *trial) {
+	tr.a.acquire()
+	tr.b.expectBusy(tr.a, notExclusive)
+	tr.a.Crash()
+	tr.outlastTTL()
+	tr.c.expectFree(loserRenews)
 }
 
 // failedRenewal rejects one renewal. A must try again later or be told. A retry that comes too late is
