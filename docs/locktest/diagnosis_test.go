@@ -248,6 +248,7 @@ func countsHolds(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
 	owner := rand.Text()
 	add := func(n int) error {
 		ctx := context.WithoutCancel(ctx)
+		env.Redis.Exists(ctx, env.Name) // so that the fault has to move past the first command
 		return env.Redis.Eval(ctx, script, []string{env.Name}, owner, n, env.TTL.Milliseconds()).Err()
 	}
 	var lock locktest.Lock

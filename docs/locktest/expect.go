@@ -80,7 +80,8 @@ func (tr *trial) expectFreeAtOnce(c cause, further ...cause) {
 		return
 	}
 	wait := tr.observe(weakness, c, "B has to wait for the TTL of a lock that no client holds")
-	c.follows = slices.Concat(c.follows, []cause{ttlTooLong, ttlSetLater, renewalTooLong}, further)
+	keptAlive := []cause{ttlTooLong, ttlSetLater, renewalTooLong, loserRenews}
+	c.follows = slices.Concat(c.follows, keptAlive, further)
 	tr.expectFreeAfterTTL(c)
 	if !tr.adapter.AcceptTTLWait {
 		tr.stop(wait)

@@ -20,6 +20,7 @@ func lostInnerReleaseReply(tr *trial) {
 	}
 	tr.a.LoseReply(tr.faultPoint(), 1)
 	tr.a.release(inner)
+	tr.faultFired.Store(len(tr.faults) > 0) // A lock that counts locally sends no command here.
 	tr.b.expectBusy(tr.a, releasedTwice)
 }
 
