@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -45,6 +46,7 @@ func TestUnusualLocksPass(t *testing.T) {
 			return nil
 		}}.adapter(),
 		"one mutex for renewal and release": {New: serialisedLock, Renews: true},
+		"watchdog reads a global client":    {New: globalClientLock(), Renews: true},
 		"owned by a goroutine":              {New: stateless(goroutineOwnedLock)},
 	} {
 		t.Run(name, func(t *testing.T) { locktest.Test(t, adapter) })
@@ -77,6 +79,27 @@ func serialisedLock(env locktest.Env) locktest.TryLock {
 		},
 		stopsLast: true,
 	}.new(env)
+}
+
+// globalClientLock assigns a shared client in every call, as README.md advises.
+func globalClientLock() func(locktest.Env) locktest.TryLock {
+	var global atomic.Pointer[redis.Client]
+	return parts{
+		acquire: func(h hold) error {
+			global.Store(h.Redis)
+			return h.acquire()
+		},
+		release: func(h hold) error {
+			global.Store(h.Redis)
+			return h.release()
+		},
+		watch: func(h hold) {
+			for h.sleep(h.TTL / 3) {
+				h.Redis = global.Load()
+				_ = h.renew(h.TTL)
+			}
+		},
+	}.new
 }
 
 // goroutineOwnedLock can be released only by the goroutine that acquired it.

@@ -97,7 +97,7 @@ func TestWatchdogOfAFailedAttempt(t *testing.T) {
 		}
 		return err
 	}}
-	assert.Regexp(t, "CrashAfterRenewal\nlikely bug: a failed attempt", summaryOf(t, lock.adapter()))
+	assert.Regexp(t, "FailedRelease\nlikely bug: a failed attempt", summaryOf(t, lock.adapter()))
 }
 
 func TestCountedHoldsAreNotIdempotent(t *testing.T) {

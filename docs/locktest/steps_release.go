@@ -80,12 +80,23 @@ func lostReleaseReply(tr *trial) {
 
 // failedRelease rejects A's release. A has left all the same, so its key must expire.
 func failedRelease(tr *trial) {
+	rejectRelease(tr, tr.a.acquire())
+	tr.expectFreeAfterTTL(watchdogSurvives)
+}
+
+// failedReleaseAfterRefusal checks that a client that did not get the lock does not renew it.
+func failedReleaseAfterRefusal(tr *trial) {
 	held := tr.a.acquire()
+	tr.c.expectBusy(tr.a, notExclusive)
+	rejectRelease(tr, held)
+	tr.expectFreeAfterTTL(loserRenews)
+}
+
+func rejectRelease(tr *trial, held *attempt) {
 	tr.redis.FailCommands(outage)
 	release := tr.a.startRelease(held)
 	tr.redis.Recover()
 	tr.a.awaitRelease(release)
-	tr.expectFreeAfterTTL(watchdogSurvives)
 }
 
 // outage is an error that no client retries by itself.

@@ -85,15 +85,6 @@ func crashAfterRenewal(tr *trial) {
 	tr.b.expectFree(renewalTooLong)
 }
 
-// crashAfterRefusal checks that a client that did not get the lock does not renew it.
-func crashAfterRefusal(tr *trial) {
-	tr.a.acquire()
-	tr.b.expectBusy(tr.a, notExclusive)
-	tr.a.Crash()
-	tr.outlastTTL()
-	tr.c.expectFree(loserRenews)
-}
-
 // failedRenewal rejects one renewal. A must try again later or be told. A retry that comes too late is
 // not a bug, because a longer outage would defeat any interval.
 func failedRenewal(tr *trial) {
