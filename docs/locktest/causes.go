@@ -69,7 +69,7 @@ var (
 	stuckGate = newCause(do03,
 		"a failed call leaves the lock marked as held in its own process")
 	sharedOwner = newCause(do03,
-		"the acquire takes all callers in a process for one owner: generate a token for each attempt")
+		"the acquire treats all callers in a process as one owner: generate a token for each attempt")
 	sharedToken = newCause(do03,
 		"two acquisitions in one process share a token: generate one for each attempt",
 		uncheckedRelease)

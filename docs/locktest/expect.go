@@ -34,8 +34,8 @@ func (p *process) requireExpired(at *attempt) {
 func (p *process) refusal(at *attempt, what string) string {
 	text := fmt.Sprintf("%s cannot acquire %s: %s", p.Name(), what, oneLine(at.err))
 	if at.local {
-		text += "\nIt sent no command. The simulated processes share package variables, such as a " +
-			"map of held locks."
+		text += "\nIt sent no command. Note that the simulated processes share package variables, " +
+			"such as a map of held locks."
 	}
 	return text
 }

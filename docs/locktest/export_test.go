@@ -2,7 +2,7 @@ package locktest
 
 import "testing"
 
-// StallTimeout lets a test shorten the real-time limit.
+// StallTimeout lets a test shorten that timeout.
 var StallTimeout = &stallTimeout
 
 // Summary returns what Test prints first.

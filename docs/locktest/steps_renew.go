@@ -85,8 +85,8 @@ func crashAfterRenewal(tr *trial) {
 	tr.b.expectFree(renewalTooLong)
 }
 
-// failedRenewal rejects one renewal. A must try again later or be told. A retry that comes too late is
-// not a bug, because a longer outage would defeat any interval.
+// failedRenewal rejects one renewal. A must try again later or be told. A retry that comes too late
+// is not a bug, because a longer outage would defeat any interval.
 func failedRenewal(tr *trial) {
 	held := tr.a.acquire()
 	tr.a.PauseBefore(tr.faultPoint())

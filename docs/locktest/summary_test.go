@@ -73,7 +73,7 @@ func TestAcceptTTLWaitAcceptsNothingWorse(t *testing.T) {
 	}
 }
 
-// The watchdog outlives a release that is cancelled, so others wait for ever and not for the TTL.
+// The watchdog outlives a release that is cancelled, so others wait forever and not for the TTL.
 func TestUnboundedWaitKeepsItsCause(t *testing.T) {
 	tryLock := func(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
 		lock, err := parts{watch: keepRenewing}.new(env)(ctx)
