@@ -69,7 +69,7 @@ var (
 	stuckGate = newCause(do03,
 		"a failed call leaves the lock marked as held in its own process")
 	sharedOwner = newCause(do03,
-		"the acquire treats all callers in a process as one owner: generate a token for each attempt")
+		"all callers in a process are one owner: generate a token, or a lock object, for each attempt")
 	sharedToken = newCause(do03,
 		"two acquisitions in one process share a token: generate one for each attempt",
 		uncheckedRelease)

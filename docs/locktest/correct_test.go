@@ -45,6 +45,13 @@ func TestUnusualLocksPass(t *testing.T) {
 			}
 			return nil
 		}}.adapter(),
+		"release retries after the TTL": parts{release: func(h hold) error {
+			if h.release() == nil {
+				return nil
+			}
+			time.Sleep(h.TTL)
+			return h.release()
+		}}.adapter(),
 		"one mutex for renewal and release": {New: serialisedLock, Renews: true},
 		"watchdog reads a global client":    {New: globalClientLock(), Renews: true},
 		"owned by a goroutine":              {New: stateless(goroutineOwnedLock)},

@@ -34,6 +34,7 @@ func TestOneBugGetsOneCause(t *testing.T) {
 		{"liveness bug in CrashDuringAcquire", "too long", ttlScaledBy(1000).adapter()},
 		{"safety bug in LateRelease", "does not compare", plainDelete.adapter()},
 		{"safety bug in LateRelease", "plain DEL", fallsBackToDelete.adapter()},
+		{"safety bug in PauseDuringRelease", "not atomic", deletesIfSlow.adapter()},
 		{"safety bug in TokenReuse", "share a token", parts{token: goroutineID}.adapter()},
 		{"liveness bug in TokenReuse", "share a token", locktest.Adapter{New: overwritesToken}},
 		{"liveness bug in FailedRelease", "leaves the watchdog", survivesRelease.adapter()},
@@ -45,6 +46,9 @@ func TestOneBugGetsOneCause(t *testing.T) {
 		{"safety bug in FailedRenewal", "ends the watchdog", givesUp.adapter()},
 		{"safety bug in FailedRenewal", "ends the watchdog", givesUpAfterRetries.adapter()},
 		{"safety bug in CancelledWhileHolding", "acquire's context", endsWithContext.adapter()},
+		{"safety bug in FailedRenewal", "ends the watchdog", givesUpButPings.adapter()},
+		{"safety bug in LateRenewal", "atomically", bareExpireWithCounter.adapter()},
+		{"liveness bug in LateExtend", "outlives", leaksOnTimeout.adapter()},
 		{"liveness bug in ReleaseAfterLoss", "already ended", unbufferedStop},
 		{"safety bug in PartitionedHolder", "deadline is missing", noDeadline.adapter()},
 		{"liveness bug in MutualExclusion", "outlives", calling(func() { go tickForever() })},
@@ -106,6 +110,18 @@ func TestCountedHoldsAreNotIdempotent(t *testing.T) {
 	assert.Regexp(t, "weakness in LostAcquireReply\nlikely bug: a resent acquire", summary)
 }
 
+func TestSlowFallbackToEvalIsNotBlamed(t *testing.T) {
+	lock := parts{release: func(h hold) error {
+		script := redis.NewScript(`return redis.call('DEL', KEYS[1])`)
+		if script.EvalSha(h.ctx, h.Redis, []string{h.Name}).Err() == nil {
+			return nil
+		}
+		time.Sleep(10 * time.Millisecond)
+		return script.Eval(h.ctx, h.Redis, []string{h.Name}).Err()
+	}}
+	assert.Contains(t, summaryOf(t, lock.adapter()), "LateRelease\nlikely bug: the release does not")
+}
+
 func TestEveryFixIsInALockGo(t *testing.T) {
 	source, err := os.ReadFile("causes.go")
 	require.NoError(t, err)
@@ -164,6 +180,13 @@ var (
 			return h.Redis.Del(h.ctx, h.Name).Err()
 		}
 		return nil
+	}}
+	deletesIfSlow = parts{watch: keepRenewing, release: func(h hold) error {
+		start := time.Now()
+		if err := h.release(); time.Since(start) < 5*time.Second {
+			return err
+		}
+		return h.Redis.Del(h.ctx, h.Name).Err()
 	}}
 	plainDelete = parts{watch: keepRenewing, release: func(h hold) error {
 		return h.Redis.Del(h.ctx, h.Name).Err()
@@ -265,9 +288,29 @@ var (
 		}
 		return nil
 	}}
-	survivesRelease     = parts{watch: keepRenewing, stopsIfOK: true}
-	endsWithContext     = parts{watch: keepRenewing, sharesCancel: true}
-	givesUp             = parts{watch: renewUntilError}
+	survivesRelease = parts{watch: keepRenewing, stopsIfOK: true}
+	endsWithContext = parts{watch: keepRenewing, sharesCancel: true}
+	givesUp         = parts{watch: renewUntilError}
+	givesUpButPings = parts{watch: func(h hold) {
+		renewUntilError(h)
+		for h.sleep(time.Second) {
+			h.Redis.Ping(h.ctx)
+		}
+	}}
+	bareExpireWithCounter = parts{watch: bareExpire, acquire: func(h hold) error {
+		h.Redis.Set(h.ctx, "counter", 1, 24*time.Hour)
+		return h.acquire()
+	}}
+	leaksOnTimeout = parts{extend: func(h hold, ttl time.Duration) error {
+		result := make(chan error)
+		go func() { result <- h.renew(ttl) }()
+		select {
+		case err := <-result:
+			return err
+		case <-time.After(time.Second):
+			return context.DeadlineExceeded
+		}
+	}}
 	givesUpAfterRetries = parts{watch: func(h hold) {
 		for h.sleep(h.TTL / 3) {
 			if first := h.renew(h.TTL); first != nil && h.renew(h.TTL) != nil {

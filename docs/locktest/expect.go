@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // This file has the checks that scripts share. Each ends the trial if it fails.
@@ -40,9 +41,13 @@ func (p *process) refusal(at *attempt, what string) string {
 	return text
 }
 
-// expectBusy checks that p cannot acquire the lock.
+// expectBusy checks that p cannot acquire the lock. A slow call, such as a release that retries,
+// may have taken so long that the holder's key has rightly expired.
 func (p *process) expectBusy(holder *process, c cause) {
-	if p.tryAcquire() {
+	since := holder.lastAcquired
+	acquired := p.tryAcquire()
+	mayHaveExpired := !p.trial.adapter.Renews && time.Since(since) >= p.trial.ttl
+	if acquired && !mayHaveExpired {
 		p.trial.fail(safety, c, p.Name()+" acquires the lock while "+holder.Name()+" holds it")
 	}
 }

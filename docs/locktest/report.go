@@ -40,7 +40,7 @@ func (tr *trial) lacksScript() bool {
 		}
 		continues := func(next sim.Event) bool {
 			sendsOrIsStopped := next.Kind == sim.Command || next.Kind == sim.Fault
-			return next.Client == e.Client && next.At == e.At && sendsOrIsStopped
+			return next.Client == e.Client && next.At-e.At < tr.tick() && sendsOrIsStopped
 		}
 		if !slices.ContainsFunc(events[i+1:], continues) {
 			return true

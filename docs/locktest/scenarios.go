@@ -8,7 +8,8 @@ type scenario struct {
 
 	// slowClient gives Env.Redis a read timeout of one TTL, unless the adapter sets the TTL. With a
 	// TTL of a few seconds, that is go-redis's default. At 30 seconds, the default timeout comes
-	// early enough to hide that the holder has no deadline.
+	// early enough to hide that the holder has no deadline. The client then honours a context's
+	// deadline, as ContextTimeoutEnabled makes it.
 	slowClient bool
 }
 

@@ -24,9 +24,8 @@ func (tr *trial) shutDown() {
 	}
 
 	// A crashed process has no network to release its locks with, and runs again only when the
-	// simulation ends. It gets a chance to stop its goroutines, but is not judged.
+	// simulation ends. It still gets the chance to stop its goroutines.
 	for _, p := range crashed {
-		tr.conclude(tr.harmless)
 		_ = p.Redis().Close()
 		tr.world.AtEnd(p.exit)
 	}
@@ -71,6 +70,10 @@ func (p *process) returns(c *call) bool {
 	problem := c.await()
 	if problem == "" {
 		return true
+	}
+	if p.hasCrashed() { // A release may retry forever, since the network never comes back.
+		p.trial.conclude(p.trial.harmless)
+		return false
 	}
 	why := unexplained(problem)
 	why.follows = []cause{blockedRelease}

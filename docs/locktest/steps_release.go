@@ -57,6 +57,11 @@ func pauseDuringRelease(tr *trial) {
 	tr.a.PauseBefore(tr.faultPoint())
 	release := tr.a.startRelease(held)
 	tr.awaitFaultIn(release)
+	if tr.adapter.Renews {
+		// The takeover needs no time then, so give the release some to time out. A pause that
+		// included a renewal would stall a lock that has one mutex for both.
+		tr.sleep(tr.ttl / 5)
+	}
 	tr.mustTakeOver(tr.b)
 	tr.a.Resume()
 	tr.a.awaitRelease(release)

@@ -39,8 +39,10 @@ func expectNoForeignRenewal(tr *trial, c cause) {
 	tr.a.Resume()
 	tr.sleep(tr.ttl * 2 / 3)
 	at := tr.c.try(tr.newCaller())
-	longTTL := func(e sim.Event) bool { return e.Client == "B" && e.TTL > tr.expiryTime() }
-	if tr.happened(longTTL) {
+	normalTTL := func(e sim.Event) bool {
+		return e.Client == "B" && e.TTL > 0 && e.TTL <= tr.expiryTime()
+	}
+	if !tr.happened(normalTTL) {
 		tr.c.requireExpired(at) // B's key would have survived without A.
 	}
 	if at.acquired() {
@@ -94,8 +96,9 @@ func failedRenewal(tr *trial) {
 	tr.redis.FailCommands(outage)
 	tr.a.Resume()
 	tr.redis.Recover()
-	sent := tr.a.link.sent()
-	if !tr.a.awaitLoss(held, tr.expiryTime()) && tr.a.link.sent() == sent {
+	recovered := tr.world.Now()
+	retry := func(e sim.Event) bool { return e.Kind == sim.Command && e.At > recovered }
+	if !tr.a.awaitLoss(held, tr.expiryTime()) && !tr.happened(retry) {
 		tr.b.expectBusy(tr.a, watchdogGivesUp)
 	}
 }
