@@ -23,6 +23,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	sim.SilenceRedisLog()
 	flag.Parse()
 	_ = flag.Set("test.parallel", "6") // the real-server tests are mostly idle
 	os.Exit(redistest.RunWithSecretCheck(m))

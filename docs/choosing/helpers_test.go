@@ -22,7 +22,10 @@ const (
 
 var ctx = context.Background()
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	sim.SilenceRedisLog()
+	goleak.VerifyTestMain(m)
+}
 
 func connect(t *testing.T, addr string) *redis.Client {
 	rdb := redis.NewClient(&redis.Options{Addr: addr})

@@ -17,7 +17,10 @@ var ctx = context.Background()
 
 const key = "lock:order:1"
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	sim.SilenceRedisLog()
+	goleak.VerifyTestMain(m)
+}
 
 // tryLock acquires the lock for 30 seconds, with the client's name as the token.
 func tryLock(c *sim.Client) (ok bool) {

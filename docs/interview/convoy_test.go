@@ -43,3 +43,8 @@ func TestConvoy(t *testing.T) {
 	fmt.Fprintf(t.Output(), "%v of work took %v\n", workers*work, total.Round(10*time.Millisecond))
 	require.Greater(t, total, 2*workers*work)
 }
+
+func TestMain(m *testing.M) {
+	sim.SilenceRedisLog()
+	m.Run()
+}

@@ -20,7 +20,10 @@ import (
 	"example.com/redislock/internal/sim/timeline"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	sim.SilenceRedisLog()
+	goleak.VerifyTestMain(m)
+}
 
 func TestOrderLockTranslatesErrors(t *testing.T) {
 	errWork := errors.New("work failed")

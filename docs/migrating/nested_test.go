@@ -72,3 +72,8 @@ func withLocks(ctx context.Context, locker *lock.Locker, names []string, work fu
 		return withLocks(ctx, locker, names[1:], work)
 	})
 }
+
+func TestMain(m *testing.M) {
+	sim.SilenceRedisLog()
+	m.Run()
+}

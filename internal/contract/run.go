@@ -15,6 +15,9 @@ import (
 // maxPrintedFailures keeps an assertion that fails in a loop from burying the timeline.
 const maxPrintedFailures = 3
 
+// Only tests import this package, and none of them needs the log.
+func init() { sim.SilenceRedisLog() }
+
 // Run tests the guarantees that all locks share. It needs no Redis. The calling test must not be
 // parallel, because some cases change process-wide settings.
 func Run(t *testing.T, ch locks.Chapter) {
@@ -30,7 +33,6 @@ func RunRenewal(t *testing.T, ch locks.Chapter) {
 
 func runInProcess(t *testing.T, ch locks.Chapter, all []testCase) {
 	t.Helper()
-	sim.SilenceRedisLog()
 	cases := selectCases(all, ch, virtualTime, wallClock)
 	if wouldFloodOutput() {
 		runSummarized(t, ch, cases)
@@ -89,7 +91,6 @@ func simulate(t *testing.T, ch locks.Chapter, c testCase) result {
 
 // RunOnRealRedis tests the guarantees that all locks share against redis-server.
 func RunOnRealRedis(t *testing.T, ch locks.Chapter) {
-	sim.SilenceRedisLog()
 	// The cases mostly wait for timeouts, so run more at once than t.Parallel would.
 	const concurrency = 8
 	idle := make(chan *redistest.Server, concurrency)

@@ -25,6 +25,7 @@ func TuneProcess() {
 var silenceOnce sync.Once
 
 // SilenceRedisLog turns off the process-wide log of go-redis, which reports every failed dial.
+// Call it before any test runs: it would race with a goroutine that an earlier test left behind.
 func SilenceRedisLog() {
 	silenceOnce.Do(func() { redis.SetLogger(discardLogger{}) })
 }

@@ -32,11 +32,9 @@ func PrintReport(t *testing.T, description string, h *sim.History, failure strin
 	fmt.Fprint(t.Output(), out.String())
 }
 
-// Run is [sim.Run], and prints the timeline if the test fails during the scenario. It also
-// calls [sim.SilenceRedisLog].
+// Run is [sim.Run], and prints the timeline if the test fails during the scenario.
 func Run(t *testing.T, scenario func(w *sim.World)) *sim.History {
 	t.Helper()
-	sim.SilenceRedisLog()
 	failedBefore := t.Failed()
 	var world *sim.World
 	defer func() { // Deferred, because a failure ends the test's goroutine.
