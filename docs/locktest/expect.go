@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// This file has the checks that scripts share. Each ends the trial if it fails.
+// This file has the checks that sequences share. Each ends the trial if it fails.
 
-// acquire acquires a lock that must be free for the script to continue.
+// acquire acquires a lock that must be free for the sequence to continue.
 func (p *process) acquire() *attempt {
 	at := p.try(p.trial.newCaller())
 	if !at.acquired() {

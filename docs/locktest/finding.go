@@ -10,9 +10,9 @@ const (
 	notRun                // the scenario does not apply
 	skipped               // the adapter turns the scenario off
 	accepted              // a weakness that the adapter accepts
-	leftover              // the script passed, but the lock did not shut down afterwards
+	leftover              // the sequence passed, but the lock did not shut down afterwards
 	weakness              // the lock is blocked until its TTL expires
-	inconclusive          // the script could not be carried out
+	inconclusive          // the sequence could not be carried out
 	liveness              // the lock or its caller stays blocked
 	safety                // two clients can act as the holder
 )

@@ -3,7 +3,7 @@
 //
 // The scenarios run in virtual time against an embedded Redis. They know nothing about the lock's
 // keys or scripts: they inject a fault at each of its commands in turn, and then check who can
-// acquire it. README.md lists the scenarios and what a pass does not prove.
+// acquire it. README.md lists the scenarios and what "safe" does not prove.
 package locktest
 
 import (
@@ -104,8 +104,8 @@ func (s scenario) check(t *testing.T, adapter Adapter) finding {
 		return finding{scenario: s.name, severity: notRun, evidence: reason}
 	}
 	var worst finding
-	for _, script := range s.scripts {
-		f := s.explore(t, adapter, script)
+	for _, sequence := range s.sequences {
+		f := s.explore(t, adapter, sequence)
 		worst = worse(worst, f)
 		if f.endsScenario() {
 			break
@@ -115,17 +115,17 @@ func (s scenario) check(t *testing.T, adapter Adapter) finding {
 	return worst
 }
 
-// maxFaultedCommands limits the trials of one script, because a lock with a watchdog never stops
+// maxFaultedCommands limits the trials of one sequence, because a lock with a watchdog never stops
 // sending commands.
 const maxFaultedCommands = 12
 
-// explore runs the script with its fault at the lock's first command, then at the second, and so
-// on until the lock sends no further command. It returns the most severe finding.
-func (s scenario) explore(t *testing.T, adapter Adapter, script script) finding {
+// explore runs the sequence with its fault at the lock's first command, then at the second, and
+// so on until the lock sends no further command. It returns the most severe finding.
+func (s scenario) explore(t *testing.T, adapter Adapter, sequence sequence) finding {
 	var worst finding
 	for position := 1; position <= maxFaultedCommands; position++ {
 		tr := newTrial(s, adapter, position)
-		f := tr.run(t, script)
+		f := tr.run(t, sequence)
 		worst = worse(worst, f)
 		if f.endsScenario() || !tr.faultFired.Load() {
 			break

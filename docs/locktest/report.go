@@ -60,7 +60,7 @@ func unexplained(reason string) cause {
 	return cause{bug: line}
 }
 
-// stop ends the script's goroutine, so it does not return.
+// stop ends the sequence's goroutine, so it does not return.
 func (tr *trial) stop(f finding) {
 	tr.conclude(f)
 	runtime.Goexit()

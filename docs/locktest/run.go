@@ -19,9 +19,9 @@ var stallTimeout = 3 * time.Second
 const stallReport = "virtual time cannot advance: the lock is blocked on a sync.Mutex, " +
 	"on real I/O or on a channel created outside Adapter.New, or it is in a busy loop"
 
-// run executes the script in a synctest bubble, and watches that bubble in real time. A stalled
+// run executes the sequence in a synctest bubble, and watches that bubble in real time. A stalled
 // one cannot be stopped, so it is abandoned.
-func (tr *trial) run(t *testing.T, s script) finding {
+func (tr *trial) run(t *testing.T, s sequence) finding {
 	panicked := make(chan any, 1)
 	go func() {
 		defer func() { panicked <- recover() }()

@@ -2,22 +2,21 @@ package locktest
 
 // scenario is a kind of fault, and what a lock must guarantee in spite of it.
 type scenario struct {
-	name    string
-	needs   capability
-	scripts []script // each runs in trials of its own
+	name      string
+	needs     capability
+	sequences []sequence // each runs in trials of its own
 
-	// slowClient gives Env.Redis a read timeout of one TTL, unless the adapter sets the TTL. With a
-	// TTL of a few seconds, that is go-redis's default. At 30 seconds, the default timeout comes
-	// early enough to hide that the holder has no deadline. The client then honours a context's
-	// deadline, as ContextTimeoutEnabled makes it.
+	// slowClient gives Env.Redis a ReadTimeout of one TTL and ContextTimeoutEnabled, unless the
+	// adapter sets the TTL. Otherwise go-redis would time out long before the default TTL, and that
+	// error would hide that the holder has no deadline.
 	slowClient bool
 }
 
-// script is a sequence of actions, faults and checks.
-type script func(*trial)
+// sequence performs actions, injects faults and checks the outcome.
+type sequence func(*trial)
 
-func newScenario(name string, needs capability, scripts ...script) scenario {
-	return scenario{name: name, needs: needs, scripts: scripts}
+func newScenario(name string, needs capability, sequences ...sequence) scenario {
+	return scenario{name: name, needs: needs, sequences: sequences}
 }
 
 // The first scenario injects no fault, and all the others depend on it.
@@ -49,7 +48,7 @@ var scenarios = []scenario{
 	{
 		name:       "PartitionedHolder",
 		needs:      reportsLoss,
-		scripts:    []script{partitionedHolder},
+		sequences:  []sequence{partitionedHolder},
 		slowClient: true,
 	},
 	newScenario("SlowReply", reportsLoss, slowReply),

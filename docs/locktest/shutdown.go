@@ -51,13 +51,13 @@ func (p *process) exit() {
 		default:
 			p.cancel() // The attempt may be waiting for the holder.
 		}
-		if p.returns(at.call) && at.err == nil && !at.released {
-			p.returns(p.startUnlock(context.Background(), at))
+		if p.awaitAtExit(at.call) && at.err == nil && !at.released {
+			p.awaitAtExit(p.startUnlock(context.Background(), at))
 		}
 	}
 	p.cancel()
 	for _, cleanup := range slices.Backward(p.cleanups) {
-		p.returns(p.trial.newCaller().start("a cleanup function", func() error {
+		p.awaitAtExit(p.trial.newCaller().start("a cleanup function", func() error {
 			cleanup()
 			return nil
 		}))
@@ -65,8 +65,9 @@ func (p *process) exit() {
 	_ = p.Redis().Close()
 }
 
-// returns waits for a call after the script has ended. It is a finding if the call blocks or panics.
-func (p *process) returns(c *call) bool {
+// awaitAtExit waits for a call after the sequence has ended, and reports whether it returned. It is
+// a finding if the call blocks or panics.
+func (p *process) awaitAtExit(c *call) bool {
 	problem := c.await()
 	if problem == "" {
 		return true

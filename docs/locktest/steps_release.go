@@ -58,8 +58,8 @@ func pauseDuringRelease(tr *trial) {
 	release := tr.a.startRelease(held)
 	tr.awaitFaultIn(release)
 	if tr.adapter.Renews {
-		// The takeover needs no time then, so give the release some to time out. A pause that
-		// included a renewal would stall a lock that has one mutex for both.
+		// The takeover below is a clock jump, so wait here for the release to time out. A longer
+		// pause would include a renewal, and stall a lock that has one mutex for both.
 		tr.sleep(tr.ttl / 5)
 	}
 	tr.mustTakeOver(tr.b)

@@ -12,7 +12,7 @@ import (
 	"example.com/redislock/internal/sim"
 )
 
-// trial is one execution of a script, with one Redis and three processes.
+// trial is one execution of a sequence, with one Redis and three processes.
 type trial struct {
 	scenario scenario
 	adapter  Adapter
@@ -23,7 +23,7 @@ type trial struct {
 	redis    *sim.Node
 	a, b, c  *process
 	faults   chan struct{} // receives when the fault fires
-	disarmed atomic.Bool   // the script has ended, so no fault may fire
+	disarmed atomic.Bool   // the sequence has ended, so no fault may fire
 	ended    chan struct{} // closed when every process has exited
 	harmless finding       // the outcome if nothing worse happens
 
@@ -44,8 +44,8 @@ func newTrial(s scenario, adapter Adapter, position int) *trial {
 	}
 }
 
-// simulate sets up the world and runs the script in it.
-func (tr *trial) simulate(w *sim.World, s script) {
+// simulate sets up the world and runs the sequence in it.
+func (tr *trial) simulate(w *sim.World, s sequence) {
 	tr.world = w
 	tr.redis = w.AddNode("Redis")
 	tr.faults = make(chan struct{}, 1)
@@ -54,7 +54,7 @@ func (tr *trial) simulate(w *sim.World, s script) {
 	tr.b = newProcess(tr, "B")
 	tr.c = newProcess(tr, "C")
 
-	// The script gets its own goroutine so that stop can end it, as t.FailNow ends a test.
+	// The sequence gets its own goroutine so that stop can end it, as t.FailNow ends a test.
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -136,7 +136,7 @@ func (tr *trial) awaitBackgroundFault() {
 	tr.awaitFault(never, noRenewal)
 }
 
-// tick is the time between two actions of a script: one second with the default TTL.
+// tick is the time between two actions of a sequence: one second with the default TTL.
 func (tr *trial) tick() time.Duration { return tr.ttl / 30 }
 
 // patience is how long a call may take.
