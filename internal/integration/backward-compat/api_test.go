@@ -22,7 +22,10 @@ import (
 // publicPackages are the directories that other modules import. A release may lack some of them.
 var publicPackages = []string{
 	"01-naive-setnx", "02-set-nx-px", "03-safe-release", "04-watchdog", "04-watchdog/fair",
-	"05-reentrant", "06-redlock", "07-failover-demo", "07-failover-demo/monitor", "docs/locktest",
+	"05-reentrant", "06-redlock", "07-failover-demo", "07-failover-demo/monitor",
+	"03-safe-release/production", "04-watchdog/production", "05-reentrant/production",
+	"06-redlock/production", "07-failover-demo/production",
+	"docs/locktest", "docs/production", "docs/fencing",
 }
 
 // A program that uses every exported name of a released package compiles with the current one.
@@ -98,22 +101,22 @@ func typeCheck(t *testing.T, source string, imports types.Importer) {
 
 // programUsing returns a Go file that depends on the type of everything that pkg exports.
 func programUsing(pkg *types.Package) string {
-	p := program{imports: map[string]bool{}}
+	p := program{imports: map[string]string{}}
 	for _, name := range pkg.Scope().Names() {
 		if token.IsExported(name) {
 			p.use(pkg.Scope().Lookup(name))
 		}
 	}
 	source := "package user\n"
-	for importPath := range p.imports {
-		source += fmt.Sprintf("import %q\n", importPath)
+	for importPath, name := range p.imports {
+		source += fmt.Sprintf("import %s %q\n", name, importPath)
 	}
 	return source + p.body.String()
 }
 
 // program is a Go file under construction.
 type program struct {
-	imports map[string]bool
+	imports map[string]string // the name of each import path
 	body    strings.Builder
 }
 
@@ -182,10 +185,12 @@ func (p *program) signature(function types.Object) string {
 
 func (p *program) typeName(typ types.Type) string { return types.TypeString(typ, p.qualifier) }
 
-// qualifier imports pkg and returns its name.
+// qualifier imports pkg under a name of its own, because a chapter's two packages have the same.
 func (p *program) qualifier(pkg *types.Package) string {
-	p.imports[pkg.Path()] = true
-	return pkg.Name()
+	if p.imports[pkg.Path()] == "" {
+		p.imports[pkg.Path()] = fmt.Sprint(pkg.Name(), len(p.imports))
+	}
+	return p.imports[pkg.Path()]
 }
 
 func (p *program) printf(format string, args ...any) { fmt.Fprintf(&p.body, format+"\n", args...) }

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,8 +20,11 @@ import (
 // beforeProduction is the last release in which a chapter's own package was the production lock.
 const beforeProduction = "d3b731e"
 
-// corrected matches the released tests that expect a wrong result: success from a resent release
-// that no longer finds its token.
+// withProduction is the first release in which a chapter has both lock.go and production.
+const withProduction = "c1459f7"
+
+// corrected matches beforeProduction's tests that expect a wrong result: success from a resent
+// release that no longer finds its token.
 const corrected = "^(TestUnlockSurvivesLostReply|TestReentryReleaseIsIdempotent)$"
 
 func skipUnlessLong(t *testing.T) {
@@ -37,22 +42,57 @@ func TestReleasedTestsPass(t *testing.T) {
 	work, err := workspace(root)
 	require.NoError(t, err)
 
-	release := filepath.Join(work, beforeProduction)
-	chapters, err := fs.Glob(os.DirFS(release), "0*")
-	require.NoError(t, err)
-	require.Len(t, chapters, 7)
-	goTest := func(t *testing.T, dir string, files ...string) {
-		args := append([]string{"test", "-vet=off", "-count=1", "-skip", corrected}, files...)
-		run(t, filepath.Join(release, dir), workspaceEnv(work), "go", args...)
-	}
-	for _, dir := range chapters {
-		t.Run(dir, func(t *testing.T) {
-			goTest(t, dir, "lock_test.go", "bug_test.go", "example_test.go")
+	for _, commit := range []string{beforeProduction, withProduction} {
+		release := filepath.Join(work, commit)
+		packages, err := fs.Glob(os.DirFS(release), "0*")
+		require.NoError(t, err)
+		require.Len(t, packages, 7)
+		for _, dir := range packages {
+			t.Run(commit+"/"+dir, func(t *testing.T) {
+				goTest(t, work, commit, dir, "lock_test.go", "bug_test.go", "example_test.go")
+			})
+		}
+		t.Run(commit+"/fair", func(t *testing.T) {
+			goTest(t, work, commit, "04-watchdog/fair", "lock_test.go", "example_test.go")
 		})
 	}
-	t.Run("fair", func(t *testing.T) {
-		goTest(t, "04-watchdog/fair", "lock_test.go", "example_test.go")
-	})
+}
+
+// goTest runs test files of a release in the workspace work.
+func goTest(t *testing.T, work, commit, dir string, files ...string) {
+	args := []string{"test", "-vet=off", "-count=1"}
+	if commit == beforeProduction {
+		args = append(args, "-skip", corrected)
+	}
+	run(t, filepath.Join(work, commit, dir), workspaceEnv(work), "go", append(args, files...)...)
+}
+
+// An exercise that the release's make exercise created, and that was solved with the release's
+// code, passes the current judge. Package exercise tests those begun at earlier releases.
+func TestReleasedExercisesAreJudged(t *testing.T) {
+	skipUnlessLong(t)
+	t.Parallel()
+	root := rootWithHistory(t)
+	release := t.TempDir()
+	require.NoError(t, os.CopyFS(release, releasedFiles(t, root, withProduction)))
+	chapters, err := fs.Glob(os.DirFS(release), "0*")
+	require.NoError(t, err)
+
+	// The module's path is below the repository's, so that it may import the judge.
+	module := gosource.Files(readFiles(t, os.DirFS(root), "go.mod", "go.sum"))
+	module["go.mod"] = strings.Replace(module["go.mod"], repo.ModulePath, repo.ModulePath+"/old", 1)
+	module["go.mod"] += fmt.Sprintf("require %s v0.0.0\nreplace %[1]s => %q\n", repo.ModulePath, root)
+	run(t, release, repo.CleanEnv(), "go", "build", "-o", "gen.exe", "./internal/gen")
+	for _, dir := range chapters {
+		run(t, release, repo.CleanEnv(), filepath.Join(release, "gen.exe"), "exercise", dir[:2])
+		exercises := os.DirFS(filepath.Join(release, "_exercise"))
+		maps.Copy(module, readFiles(t, exercises, dir+"/requirements_test.go"))
+		maps.Copy(module, readFiles(t, os.DirFS(release), dir+"/lock.go", dir+"/storage.go"))
+		require.Contains(t, module, dir+"/requirements_test.go")
+	}
+	solutions := t.TempDir()
+	require.NoError(t, module.Write(solutions))
+	run(t, solutions, repo.CleanEnv(), "go", "test", "-vet=off", "./...")
 }
 
 // Copies that the release's own make lift wrote are updated in place by the current one.

@@ -19,6 +19,7 @@ const (
 	v1 = "9324c4e"
 	v2 = "e31c5a0"
 	v3 = "d3b731e"
+	v4 = "c1459f7"
 )
 
 const (

@@ -15,6 +15,8 @@ import (
 	"example.com/redislock/internal/locks"
 	v1ch04 "example.com/released/9324c4e/04-watchdog"
 	v1monitor "example.com/released/9324c4e/07-failover-demo/monitor"
+	v4ch04 "example.com/released/c1459f7/04-watchdog/production"
+	v4monitor "example.com/released/c1459f7/07-failover-demo/monitor"
 	v3ch04 "example.com/released/d3b731e/04-watchdog"
 	v3monitor "example.com/released/d3b731e/07-failover-demo/monitor"
 	v2fair "example.com/released/e31c5a0/04-watchdog/fair"
@@ -25,7 +27,7 @@ import (
 func TestReleasedMetricsExist(t *testing.T) {
 	current := metrics(t, monitor.New())
 	for release, m := range map[string]prometheus.Collector{
-		v1: v1monitor.New(), v2: v2monitor.New(), v3: v3monitor.New(),
+		v1: v1monitor.New(), v2: v2monitor.New(), v3: v3monitor.New(), v4: v4monitor.New(),
 	} {
 		assert.Subset(t, current, metrics(t, m), release)
 	}
@@ -55,6 +57,7 @@ func metrics(t *testing.T, c prometheus.Collector) (found []string) {
 func TestHookWithLocksFromOlderReleases(t *testing.T) {
 	for release, open := range map[string]opener{
 		v1: single(v1ch04.New), v2: single(v2fair.New), v3: single(v3ch04.New),
+		v4: single(v4ch04.New),
 	} {
 		t.Run(release, func(t *testing.T) {
 			ctx := t.Context()

@@ -14,6 +14,12 @@ import (
 	v1ch05 "example.com/released/9324c4e/05-reentrant"
 	v1ch06 "example.com/released/9324c4e/06-redlock"
 	v1ch07 "example.com/released/9324c4e/07-failover-demo"
+	v4ch03 "example.com/released/c1459f7/03-safe-release/production"
+	v4fair "example.com/released/c1459f7/04-watchdog/fair"
+	v4ch04 "example.com/released/c1459f7/04-watchdog/production"
+	v4ch05 "example.com/released/c1459f7/05-reentrant/production"
+	v4ch06 "example.com/released/c1459f7/06-redlock/production"
+	v4ch07 "example.com/released/c1459f7/07-failover-demo/production"
 	v3ch03 "example.com/released/d3b731e/03-safe-release"
 	v3ch04 "example.com/released/d3b731e/04-watchdog"
 	v3fair "example.com/released/d3b731e/04-watchdog/fair"
@@ -67,6 +73,7 @@ var lineages = []lineage{
 			{v1, single(v1ch03.New), v1ch03.ErrNotAcquired, v1ch03.ErrStolen},
 			{v2, single(v2ch03.New), v2ch03.ErrNotAcquired, v2ch03.ErrStolen},
 			{v3, single(v3ch03.New), v3ch03.ErrNotAcquired, v3ch03.ErrStolen},
+			{v4, single(v4ch03.New), v4ch03.ErrNotAcquired, v4ch03.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -85,6 +92,7 @@ var lineages = []lineage{
 			{v1, single(v1ch04.New), v1ch04.ErrNotAcquired, v1ch04.ErrStolen},
 			{v2, single(v2ch04.New), v2ch04.ErrNotAcquired, v2ch04.ErrStolen},
 			{v3, single(v3ch04.New), v3ch04.ErrNotAcquired, v3ch04.ErrStolen},
+			{v4, single(v4ch04.New), v4ch04.ErrNotAcquired, v4ch04.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -103,6 +111,7 @@ var lineages = []lineage{
 			{v1, single(v1ch04.New), v1ch04.ErrNotAcquired, v1ch04.ErrStolen}, // had no fair lock
 			{v2, single(v2fair.New), v2fair.ErrNotAcquired, v2fair.ErrStolen},
 			{v3, single(v3fair.New), v3fair.ErrNotAcquired, v3fair.ErrStolen},
+			{v4, single(v4fair.New), v4fair.ErrNotAcquired, v4fair.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -121,6 +130,7 @@ var lineages = []lineage{
 			{v1, single(v1ch05.New), v1ch05.ErrNotAcquired, v1ch05.ErrStolen},
 			{v2, single(v2ch05.New), v2ch05.ErrNotAcquired, v2ch05.ErrStolen},
 			{v3, single(v3ch05.New), v3ch05.ErrNotAcquired, v3ch05.ErrStolen},
+			{v4, single(v4ch05.New), v4ch05.ErrNotAcquired, v4ch05.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -139,6 +149,7 @@ var lineages = []lineage{
 			{v1, quorum(v1ch06.New), v1ch06.ErrNotAcquired, v1ch06.ErrStolen},
 			{v2, quorum(v2ch06.New), v2ch06.ErrNotAcquired, v2ch06.ErrStolen},
 			{v3, quorum(v3ch06.New), v3ch06.ErrNotAcquired, v3ch06.ErrStolen},
+			{v4, quorum(v4ch06.New), v4ch06.ErrNotAcquired, v4ch06.ErrStolen},
 		},
 	},
 	{
@@ -156,6 +167,7 @@ var lineages = []lineage{
 			{v1, quorum(v1ch07.New), v1ch07.ErrNotAcquired, v1ch07.ErrStolen},
 			{v2, quorum(v2ch07.New), v2ch07.ErrNotAcquired, v2ch07.ErrStolen},
 			{v3, quorum(v3ch07.New), v3ch07.ErrNotAcquired, v3ch07.ErrStolen},
+			{v4, quorum(v4ch07.New), v4ch07.ErrNotAcquired, v4ch07.ErrStolen},
 		},
 	},
 }

@@ -1,0 +1,110 @@
+package mixed
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	saferelease "example.com/redislock/03-safe-release"
+	watchdog "example.com/redislock/04-watchdog"
+	reentrant "example.com/redislock/05-reentrant"
+	redlock "example.com/redislock/06-redlock"
+	failover "example.com/redislock/07-failover-demo"
+	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/sim/timeline"
+	v4ch03 "example.com/released/c1459f7/03-safe-release"
+	v4ch04 "example.com/released/c1459f7/04-watchdog"
+	v4ch05 "example.com/released/c1459f7/05-reentrant"
+	v4ch06 "example.com/released/c1459f7/06-redlock"
+	v4ch07 "example.com/released/c1459f7/07-failover-demo"
+)
+
+type work = func(context.Context) error
+
+// smallDo is the Do of a lock.go, for lockName on one node.
+type smallDo func(context.Context, redis.UniversalClient, work) error
+
+func onNode(
+	do func(context.Context, redis.UniversalClient, string, time.Duration, work) error,
+) smallDo {
+	return func(ctx context.Context, rdb redis.UniversalClient, fn work) error {
+		return do(ctx, rdb, lockName, ttl, fn)
+	}
+}
+
+func onQuorum(
+	do func(context.Context, []redis.UniversalClient, string, time.Duration, work) error,
+) smallDo {
+	return func(ctx context.Context, rdb redis.UniversalClient, fn work) error {
+		return do(ctx, []redis.UniversalClient{rdb}, lockName, ttl, fn)
+	}
+}
+
+// Each version of a lock.go makes the other wait, for longer than a TTL unless it is lock 03.
+func TestSmallLocksExcludeTheirReleases(t *testing.T) {
+	for name, tc := range map[string]struct {
+		current, released smallDo
+		hold              time.Duration
+	}{
+		"03": {onNode(saferelease.Do), onNode(v4ch03.Do), ttl / 2},
+		"04": {onNode(watchdog.Do), onNode(v4ch04.Do), 2 * ttl},
+		"05": {onNode(reentrant.Do), onNode(v4ch05.Do), 2 * ttl},
+		"06": {onQuorum(redlock.Do), onQuorum(v4ch06.Do), 2 * ttl},
+	} {
+		t.Run(name, func(t *testing.T) {
+			timeline.Run(t, func(w *sim.World) {
+				rdb := w.AddClient("A", w.AddNode("Redis")).Redis()
+				requireWaits(w, rdb, tc.current, tc.released, tc.hold)
+				requireWaits(w, rdb, tc.released, tc.current, tc.hold)
+			})
+		})
+	}
+}
+
+func requireWaits(w *sim.World, rdb redis.UniversalClient, holder, waiter smallDo, d time.Duration) {
+	err := holder(context.Background(), rdb, func(context.Context) error {
+		ctx, cancel := context.WithTimeout(context.Background(), d)
+		defer cancel()
+		err := waiter(ctx, rdb, func(context.Context) error { return nil })
+		assert.ErrorIs(w, err, context.DeadlineExceeded)
+		return nil
+	})
+	require.NoError(w, err)
+}
+
+// The versions of lock 07 also continue each other's counter, and share their storage.
+func TestSmallFencedLockContinuesItsRelease(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		ctx := context.Background()
+		rdb := w.AddClient("A", w.AddNode("Redis")).Redis()
+		var fences []int64
+		recordFence := func(do func(context.Context, []redis.UniversalClient, string, time.Duration,
+			func(context.Context, int64) error) error) smallDo {
+			return func(ctx context.Context, rdb redis.UniversalClient, fn work) error {
+				nodes := []redis.UniversalClient{rdb}
+				return do(ctx, nodes, lockName, ttl, func(ctx context.Context, fence int64) error {
+					fences = append(fences, fence)
+					return fn(ctx)
+				})
+			}
+		}
+		current, released := recordFence(failover.Do), recordFence(v4ch07.Do)
+		requireWaits(w, rdb, current, released, 2*ttl)
+		requireWaits(w, rdb, released, current, 2*ttl)
+		requireWaits(w, rdb, current, released, 2*ttl)
+		assert.Equal(w, []int64{1, 2, 3}, fences)
+
+		_, err := v4ch07.Write(ctx, rdb, lockName, "paid", 2)
+		require.NoError(w, err)
+		value, err := failover.Read(ctx, rdb, lockName, 3)
+		require.NoError(w, err)
+		assert.Equal(w, "paid", value)
+		accepted, err := v4ch07.Write(ctx, rdb, lockName, "stale", 2)
+		require.NoError(w, err)
+		assert.False(w, accepted)
+	})
+}
