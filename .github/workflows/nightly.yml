@@ -1,5 +1,5 @@
-# Runs all of .ci/run at full length, with the latest Redis, Valkey and go-redis, and checks for
-# known vulnerabilities.
+# Runs all of .ci/run at full length, with the latest Redis, Valkey and go-redis, and with the oldest
+# supported Go for the copied locks. Also checks for known vulnerabilities.
 name: nightly
 on:
   schedule:
@@ -17,6 +17,11 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           fetch-depth: 0 # the compatibility tests build the released locks from history
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: 1.24.0
+          cache: false
+      - run: echo "OLDEST_GO=$(command -v go)" >>"$GITHUB_ENV"
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
           go-version-file: go.mod
