@@ -29,10 +29,14 @@ func (f filePair) declHeading(decl string) string {
 	return fmt.Sprintf("== %s/%s %s\n", f.derived, f.name, decl)
 }
 
-// commonFiles lists the files to compare. Tests and package comments are each chapter's own.
+// commonFiles lists the files to compare: each chapter's lock.go, and the files of its Locker. Tests
+// and package comments are each chapter's own.
 func commonFiles() ([]filePair, error) {
 	files := slices.Clone(twins)
 	for _, d := range repo.Lineage {
+		if isChapter := !strings.Contains(d.Dir, "/"); isChapter {
+			files = append(files, filePair{base: d.Base, derived: d.Dir, name: "lock.go"})
+		}
 		base, derived := repo.LockerDir(d.Base), repo.LockerDir(d.Dir)
 		paths, err := filepath.Glob(filepath.Join(base, "*.go"))
 		if err != nil {

@@ -1,5 +1,6 @@
-// Chaptersync keeps the code that the locks share identical. Each lock is self-contained, so that it
-// can be copied, and therefore has its own copy of that code.
+// Chaptersync keeps the code that the locks share identical, among the lock.go files and among the
+// production locks. Each lock is self-contained, so that it can be copied, and therefore has its own
+// copy of that code.
 //
 //	make sync            check that the locks differ only as differences.txt records
 //	make sync CH=04      first overwrite the shared code of the other locks with that of chapter 04
@@ -55,8 +56,10 @@ func run(from string, accept bool) error {
 		if err != nil {
 			return err
 		}
-		if err := propagate(files, dir, recorded); err != nil {
-			return err
+		for _, source := range []string{dir, repo.LockerDir(dir)} {
+			if err := propagate(files, source, recorded); err != nil {
+				return err
+			}
 		}
 	}
 
@@ -78,12 +81,12 @@ func run(from string, accept bool) error {
 			textdiff.Side{Name: "now", Text: actual}))
 }
 
-// findChapter returns the directory with the shared code of a chapter such as "04" or "fair".
+// findChapter returns the directory of a chapter such as "04" or "fair".
 func findChapter(name string) (string, error) {
 	for _, d := range repo.Lineage {
 		for _, dir := range []string{d.Base, d.Dir} {
 			if short, _, _ := strings.Cut(filepath.Base(dir), "-"); short == name {
-				return repo.LockerDir(dir), nil
+				return dir, nil
 			}
 		}
 	}

@@ -34,6 +34,22 @@ func TestSyncCopiesSharedCode(t *testing.T) {
 	assert.Contains(t, newest, "package failover")
 }
 
+func TestSyncCoversEachLockGo(t *testing.T) {
+	chdirToCopy(t)
+	edit(t, "04-watchdog/lock.go", "the minimum is", "the EDITED minimum is")
+	require.ErrorContains(t, run("", false), "EDITED")
+
+	require.NoError(t, run("04", false))
+	for _, dir := range []string{"01-naive-setnx", "05-reentrant", "07-failover-demo"} {
+		assert.Contains(t, repotest.ReadFile(t, dir+"/lock.go"), "EDITED")
+	}
+
+	// Chapter 06's Watch has other parameters, so it has to be edited by hand.
+	edit(t, "04-watchdog/lock.go", "time.Until(deadline)", "time.Until(deadline)/2")
+	require.ErrorContains(t, run("04", false), "time.Until(deadline)/2")
+	assert.Contains(t, repotest.ReadFile(t, "05-reentrant/lock.go"), "time.Until(deadline)/2")
+}
+
 func TestSyncReportsChangeThatItCannotCopy(t *testing.T) {
 	chdirToCopy(t)
 	edit(t, "05-reentrant/production/scripts.go", "depth > 1", "depth > 2")

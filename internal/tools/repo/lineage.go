@@ -9,7 +9,8 @@ type Derivation struct {
 }
 
 // Lineage has an entry for every lock but the first. make diff compares a chapter's lock.go with its
-// base's, and make sync copies shared code between their packages in [LockerDir].
+// base's, and make sync copies shared code between those files, and between their packages in
+// [LockerDir].
 var Lineage = []Derivation{
 	{Dir: "02-set-nx-px", Base: "01-naive-setnx"},
 	{Dir: "03-safe-release", Base: "02-set-nx-px"},
