@@ -16,7 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// ErrBusy means that the lock was still held when the wait for it ended.
+// ErrBusy means that the lock was not acquired, because it was held when Redis last replied.
 var ErrBusy = errors.New("lock busy")
 
 // ErrLost means that the work ran, but may not have held the lock to the end.
@@ -207,13 +207,22 @@ func Do(ctx context.Context, nodes []redis.UniversalClient, name string, ttl tim
 	return work(workCtx)
 }
 
-// retry calls attempt while the lock is busy, until ctx is done. The delay grows exponentially
-// and has jitter, so that waiters do not all retry together.
+// The delay between two attempts doubles from minDelay up to maxDelay.
+const minDelay, maxDelay = 10 * time.Millisecond, 500 * time.Millisecond
+
+// retry calls attempt while the lock is busy, until ctx is done. The delay has jitter, so that
+// waiters do not all retry together.
 func retry(ctx context.Context, attempt func() (acquired bool, err error)) error {
-	for delay := 10 * time.Millisecond; ; delay = min(2*delay, 500*time.Millisecond) {
-		if acquired, err := attempt(); acquired || err != nil {
+	wasBusy := false
+	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
+		acquired, err := attempt()
+		if wasBusy && err != nil && errors.Is(err, ctx.Err()) { // The wait ended during a retry.
+			return fmt.Errorf("%w: %w", ErrBusy, err)
+		}
+		if acquired || err != nil {
 			return err
 		}
+		wasBusy = true
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %w", ErrBusy, ctx.Err())

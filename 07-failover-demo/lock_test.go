@@ -121,6 +121,45 @@ func TestDoStopsWaitingAtContextDeadline(t *testing.T) {
 	})
 }
 
+// The nodes replied "busy", and nothing has failed since: the wait merely ended during a retry.
+func TestDeadlineDuringARetryIsABusyLock(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		for _, server := range servers {
+			require.NoError(t, server.Set(key, "A"))
+		}
+		ctx := silentDeadline{t.Context(), time.Now().Add(time.Second)}
+		err := failover.Do(ctx, nodes, name, ttl, mustNotRun(t))
+		assert.ErrorIs(t, err, failover.ErrBusy)
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+	})
+}
+
+// silentDeadline is a context whose deadline only the next attempt notices, as when the deadline
+// comes just after the delay between two attempts.
+type silentDeadline struct {
+	context.Context
+	deadline time.Time
+}
+
+func (c silentDeadline) Err() error {
+	if time.Now().Before(c.deadline) {
+		return nil
+	}
+	return context.DeadlineExceeded
+}
+
+func TestOutageDuringARetryIsNotABusyLock(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		for _, server := range servers {
+			require.NoError(t, server.Set(key, "A"))
+			time.AfterFunc(time.Second, func() { server.SetError("ERR out of order") })
+		}
+		err := failover.Do(t.Context(), nodes, name, ttl, mustNotRun(t))
+		assert.ErrorContains(t, err, "out of order")
+		assert.NotErrorIs(t, err, failover.ErrBusy)
+	})
+}
+
 func TestDoReleasesAfterPanic(t *testing.T) {
 	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
 		assert.PanicsWithValue(t, "boom", func() {
