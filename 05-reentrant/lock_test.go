@@ -256,14 +256,36 @@ func TestRefusedRenewalCancelsTheWork(t *testing.T) {
 	})
 }
 
-func TestOneFailedRenewalIsNotALoss(t *testing.T) {
+// A failure is often brief. Over TLS, go-redis finds each dead connection only by using it.
+func TestFailedRenewalIsRetriedSoon(t *testing.T) {
 	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
 		err := reentrant.Do(t.Context(), rdb, name, ttl, func(ctx context.Context) error {
 			server.SetError("ERR out of order")
-			elapse(server, ttl/2)
+			elapse(server, ttl-2*time.Second)
 			server.SetError("")
 			elapse(server, 2*ttl)
 			return ctx.Err()
+		})
+		assert.NoError(t, err)
+	})
+}
+
+// Retries must not flood a Redis that is struggling, nor continue once it has recovered.
+func TestRenewalRetriesArePaced(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		var renewals atomic.Int64
+		intercept(t, rdb, "-- renew", func(send func() error) error {
+			renewals.Add(1)
+			return send()
+		})
+		err := reentrant.Do(t.Context(), rdb, name, ttl, func(context.Context) error {
+			server.SetError("ERR out of order")
+			elapse(server, 14*time.Second)
+			assert.EqualValues(t, 5, renewals.Load(), "one a second, from 10 s to 14 s")
+			server.SetError("")
+			elapse(server, 11*time.Second)
+			assert.EqualValues(t, 7, renewals.Load(), "one at 15 s, and one at 25 s")
+			return nil
 		})
 		assert.NoError(t, err)
 	})

@@ -149,22 +149,26 @@ func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string
 	leaseCtx, cancel := context.WithCancelCause(ctx)
 	if err := checkTTL(ttl); err != nil {
 		cancel(err)
+		return leaseCtx
 	}
 	// A timer enforces the deadline, because the loop below can block in a call to Redis.
 	expiry := time.AfterFunc(time.Until(deadline), func() { cancel(ErrLost) })
 	go func() {
 		defer expiry.Stop()
+		delay := ttl / 3
 		for {
 			select {
 			case <-leaseCtx.Done():
 				return
-			case <-time.After(ttl / 3): // Often enough for one renewal to fail.
+			case <-time.After(delay):
 			}
 			sent := time.Now()
 			renewed, err := Renew(leaseCtx, nodes, key, token, ttl)
 			switch {
-			case err != nil: // The outcome is unknown, so keep the old deadline and try again.
+			case err != nil: // The outcome is unknown, so keep the old deadline.
+				delay = ttl / 30 // Retry soon: about 20 attempts fit before the deadline.
 			case renewed:
+				delay = ttl / 3
 				expiry.Reset(time.Until(validUntil(sent, ttl)))
 			default:
 				cancel(ErrLost)

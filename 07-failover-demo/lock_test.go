@@ -260,18 +260,44 @@ func TestRefusedRenewalCancelsTheWork(t *testing.T) {
 	})
 }
 
-func TestOneFailedRenewalIsNotALoss(t *testing.T) {
+// A failure is often brief. Over TLS, go-redis finds each dead connection only by using it.
+func TestFailedRenewalIsRetriedSoon(t *testing.T) {
 	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
 		err := failover.Do(t.Context(), nodes, name, ttl, func(ctx context.Context, _ int64) error {
 			for _, server := range servers {
 				server.SetError("ERR out of order")
 			}
-			elapse(servers, ttl/2)
+			elapse(servers, ttl-2*time.Second)
 			for _, server := range servers {
 				server.SetError("")
 			}
 			elapse(servers, 2*ttl)
 			return ctx.Err()
+		})
+		assert.NoError(t, err)
+	})
+}
+
+// Retries must not flood a Redis that is struggling, nor continue once it has recovered.
+func TestRenewalRetriesArePaced(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		var renewals atomic.Int64
+		intercept(t, nodes[0], "-- renew", func(send func() error) error {
+			renewals.Add(1)
+			return send()
+		})
+		err := failover.Do(t.Context(), nodes, name, ttl, func(context.Context, int64) error {
+			for _, server := range servers {
+				server.SetError("ERR out of order")
+			}
+			elapse(servers, 14*time.Second)
+			assert.EqualValues(t, 5, renewals.Load(), "one a second, from 10 s to 14 s")
+			for _, server := range servers {
+				server.SetError("")
+			}
+			elapse(servers, 11*time.Second)
+			assert.EqualValues(t, 7, renewals.Load(), "one at 15 s, and one at 25 s")
+			return nil
 		})
 		assert.NoError(t, err)
 	})

@@ -136,10 +136,10 @@ var mistakes = map[string][]mistake{
 			{"Renew", "return rdb.Eval", tokenCheckInGo + "return rdb.Eval"},
 		}},
 		{"fixed interval", "Watch keeps the lock for longer than its TTL", []edit{
-			{"Watch", "ttl / 3", "10 * time.Second"},
+			{"Watch", "time.After(delay)", "time.After(max(delay, 10*time.Second))"},
 		}},
 		{"no interval", "Watch keeps the lock for longer than its TTL", []edit{
-			{"Watch", "case <-time.After(ttl / 3):", "default:"},
+			{"Watch", "time.After(delay)", "time.After(0 * delay)"},
 		}},
 		{"loop in the foreground", "Watch keeps the lock for longer than its TTL", []edit{
 			{"Watch", "go func()", "func()"},
@@ -154,7 +154,8 @@ var mistakes = map[string][]mistake{
 			{"Watch", "default:", "case !renewed:\ndefault:"},
 		}},
 		{"error counts as success", "Watch cancels in time when renewals fail", []edit{
-			{"Watch", "case err != nil:", "case err != nil: fallthrough"},
+			{"Watch", "case err != nil:", "case false:"},
+			{"Watch", "case renewed:", "case renewed || err != nil:"},
 		}},
 		{"deadline checked by the loop", "Watch cancels in time when Redis hangs", []edit{
 			{
