@@ -120,7 +120,11 @@ func Acquire(ctx context.Context, nodes []redis.UniversalClient, key, token stri
 	votes, err := broadcast(ctx, nodes, acquireScript, keys, token, ttl.Milliseconds())
 	if len(votes) >= quorum(nodes) {
 		grant.Fence = slices.Max(votes)
-		votes, err = broadcast(ctx, nodes, settleScript, keys, token, grant.Fence)
+		if grant.Fence < 1<<53 {
+			votes, err = broadcast(ctx, nodes, settleScript, keys, token, grant.Fence)
+		} else { // Lua would round it, and two holders could get the same fence.
+			err = fmt.Errorf("counter %s is too large: it must stay below 2^53", keys[1])
+		}
 	}
 	if err == nil && !time.Now().Before(grant.Deadline) {
 		err = errLateReply

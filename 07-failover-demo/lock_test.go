@@ -487,6 +487,25 @@ func TestSettleNeverLowersACounter(t *testing.T) {
 	})
 }
 
+// An operator restores a lost counter too generously. Lua's numbers would round it.
+func TestCounterThatIsTooLargeIsAnError(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		const highest = int64(1<<53 - 1)
+		require.NoError(t, servers[0].Set(counterKey, fmt.Sprint(highest-1)))
+		err := failover.Do(t.Context(), nodes, name, ttl, func(_ context.Context, fence int64) error {
+			assert.Equal(t, highest, fence)
+			return nil
+		})
+		require.NoError(t, err)
+
+		require.NoError(t, servers[1].Set(counterKey, "1"))
+		err = failover.Do(t.Context(), nodes, name, ttl, mustNotRun(t))
+		assert.ErrorContains(t, err, "too large")
+		assert.Zero(t, countKeys(servers))
+		servers[1].CheckGet(t, counterKey, "2") // The settle round has not spread the counter.
+	})
+}
+
 // The counter would not be in the lock's cluster slot, nor be the one that the production lock uses.
 func TestNameWithABraceIsRejected(t *testing.T) {
 	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
