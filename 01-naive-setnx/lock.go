@@ -39,7 +39,8 @@ func Release(ctx context.Context, rdb redis.UniversalClient, key string) error {
 	return rdb.Del(ctx, key).Err()
 }
 
-// Do waits for the named lock until ctx is done, runs work and releases the lock.
+// Do waits for the named lock until ctx is done, runs work and releases the lock. Unlike Acquire,
+// it takes a name and adds a prefix to get the key.
 func Do(ctx context.Context, rdb redis.UniversalClient, name string, ttl time.Duration,
 	work func(context.Context) error) (err error) {
 	key := "lock:" + name

@@ -17,7 +17,7 @@ import (
 // ErrBusy means that the lock was not acquired, because it was held when Redis last replied.
 var ErrBusy = errors.New("lock busy")
 
-// ErrLost means that the work ran, but may not have held the lock to the end.
+// ErrLost means that the lock may have been lost before its release.
 var ErrLost = errors.New("lock lost")
 
 // Acquire makes one attempt to acquire the lock. The token is a random value that tells this
@@ -50,7 +50,8 @@ func Release(ctx context.Context, rdb redis.UniversalClient,
 }
 
 // Do waits for the named lock until ctx is done, runs work and releases the lock. It returns
-// ErrLost if the work outlived the TTL, or the release failed.
+// ErrLost if the work outlived the TTL, or the release failed. Unlike Acquire, it takes a name
+// and adds a prefix to get the key.
 func Do(ctx context.Context, rdb redis.UniversalClient, name string, ttl time.Duration,
 	work func(context.Context) error) (err error) {
 	key := "lock:" + name

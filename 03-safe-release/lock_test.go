@@ -245,7 +245,7 @@ func mustNotRun(t *testing.T) func(context.Context) error {
 	}
 }
 
-// failRetry lets the client's first command on the lock through, and runs fail in place of the next.
+// failRetry lets the first command on the lock through, and runs fail in place of the next.
 func failRetry(t *testing.T, rdb redis.UniversalClient, fail func() error) {
 	var sent atomic.Bool
 	intercept(t, rdb, key, func(send func() error) error {

@@ -492,8 +492,8 @@ func TestCounterThatIsTooLargeIsAnError(t *testing.T) {
 	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
 		const highest = int64(1<<53 - 1)
 		require.NoError(t, servers[0].Set(counterKey, fmt.Sprint(highest-1)))
-		err := failover.Do(t.Context(), nodes, name, ttl, func(_ context.Context, fence int64) error {
-			assert.Equal(t, highest, fence)
+		err := failover.Do(t.Context(), nodes, name, ttl, func(_ context.Context, f int64) error {
+			assert.Equal(t, highest, f)
 			return nil
 		})
 		require.NoError(t, err)

@@ -19,7 +19,8 @@ var (
 	renew04      = fix{"04-watchdog", "Renew"}
 	validUntil04 = fix{"04-watchdog", "validUntil"}
 	watch04      = fix{"04-watchdog", "Watch"}
-	do04         = fix{"04-watchdog", "Do"}
+	tryLock04    = fix{"04-watchdog", "TryLock"}
+	unlock04     = fix{"04-watchdog", "Unlock"}
 	acquire05    = fix{"05-reentrant", "Acquire"}
 )
 
@@ -95,7 +96,7 @@ var (
 		"the renewal does not compare its token atomically", constantToken)
 	renewalTooLong = newCause(renew04,
 		"the renewal sets too long a TTL: check its unit", ttlTooLong)
-	loserRenews = newCause(do04,
+	loserRenews = newCause(tryLock04,
 		"a failed attempt starts a watchdog, which renews the holder's key",
 		ttlTooLong, renewalTooLong)
 	noRenewal = newCause(watch04,
@@ -103,19 +104,19 @@ var (
 			"context is not cancelled")
 	watchdogGivesUp = newCause(watch04,
 		"a failed renewal ends the watchdog, and the holder is not told", noRenewal)
-	watchdogBoundToContext = newCause(do04,
+	watchdogBoundToContext = newCause(tryLock04,
 		"the watchdog ends with the acquire's context; if the work ends too, set Lock.Lost",
 		noRenewal)
-	watchdogRunsOnce = newCause(do04,
+	watchdogRunsOnce = newCause(tryLock04,
 		"the first release stops the watchdog for good: start one for each acquisition", noRenewal)
-	sharedWatchdog = newCause(do04,
+	sharedWatchdog = newCause(tryLock04,
 		"a late release stops a newer acquisition's watchdog",
 		uncheckedRelease, sharedToken, noRenewal, watchdogRunsOnce)
-	watchdogSurvives = newCause(do04,
+	watchdogSurvives = newCause(unlock04,
 		"a failed release leaves the watchdog running: stop it first", ttlTooLong, renewalTooLong)
-	blockedRelease = newCause(do04,
+	blockedRelease = newCause(unlock04,
 		"Unlock waits for a watchdog that has already ended: stop it with a context")
-	leakedGoroutine = newCause(do04,
+	leakedGoroutine = newCause(unlock04,
 		"a goroutine outlives the lock: stop it in Unlock, or with Env.Cleanup", watchdogSurvives)
 )
 

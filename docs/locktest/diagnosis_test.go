@@ -130,7 +130,7 @@ func TestEveryFixIsInALockGo(t *testing.T) {
 	for _, fix := range fixes {
 		lock, err := os.ReadFile("../../" + fix[1] + "/lock.go")
 		require.NoError(t, err)
-		assert.Contains(t, string(lock), "\nfunc "+fix[2]+"(", fix[1])
+		assert.Regexp(t, `\nfunc (\(l \*Lease\) )?`+fix[2]+`\(`, string(lock), fix[1])
 	}
 }
 

@@ -162,7 +162,7 @@ func (l lock) cancelsWith(errLost error) func(*trial) {
 			lose()
 			tr.sleep(ttl)
 			if cause := context.Cause(w.held); !errors.Is(cause, errLost) {
-				tr.fail("context.Cause returned %q; want ErrLost, which Do looks for.", cause)
+				tr.fail("context.Cause returned %q; want ErrLost.", cause)
 			}
 		}
 	}

@@ -1,0 +1,131 @@
+// These tests cover the calls that Do is made of. The helpers are in lock_test.go.
+
+package reentrant_test
+
+import (
+	"context"
+	"io"
+	"testing"
+	"time"
+
+	"github.com/alicebob/miniredis/v2"
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	reentrant "example.com/redislock/05-reentrant"
+)
+
+func TestTryLockExcludesOthersUntilUnlock(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		lease, err := reentrant.TryLock(t.Context(), rdb, name, ttl)
+		require.NoError(t, err)
+		elapse(server, 2*ttl)
+
+		start := time.Now()
+		_, err = reentrant.TryLock(t.Context(), rdb, name, ttl)
+		assert.ErrorIs(t, err, reentrant.ErrBusy)
+		assert.Zero(t, time.Since(start), "TryLock does not wait")
+
+		assert.NoError(t, lease.Unlock(t.Context()))
+		assert.False(t, server.Exists(key))
+	})
+}
+
+func TestWaitContextDoesNotLimitTheLease(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		waitCtx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		lease, err := reentrant.WaitForLock(waitCtx, rdb, name, ttl)
+		require.NoError(t, err)
+
+		err = lease.Run(t.Context(), func(ctx context.Context) error {
+			elapse(server, 2*ttl)
+			assert.NoError(t, lease.Context().Err())
+			return ctx.Err()
+		})
+		assert.NoError(t, err)
+	})
+}
+
+func TestLeaseReportsALoss(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		lease, err := reentrant.TryLock(t.Context(), rdb, name, ttl)
+		require.NoError(t, err)
+		server.Del(key)
+		elapse(server, ttl/3)
+
+		assert.ErrorIs(t, context.Cause(lease.Context()), reentrant.ErrLost)
+		assert.ErrorIs(t, lease.Unlock(t.Context()), reentrant.ErrLost)
+	})
+}
+
+func TestUnlockCancelsTheContextBeforeTheRelease(t *testing.T) {
+	simulate(t, func(t *testing.T, _ *miniredis.Miniredis, rdb *redis.Client) {
+		lease, err := reentrant.TryLock(t.Context(), rdb, name, ttl)
+		require.NoError(t, err)
+		intercept(t, rdb, "HDEL", func(send func() error) error {
+			assert.ErrorIs(t, context.Cause(lease.Context()), context.Canceled)
+			return send()
+		})
+		assert.NoError(t, lease.Unlock(lease.Context()), "a cancelled context does not stop it")
+	})
+}
+
+func TestSecondUnlockLeavesTheNextHolderAlone(t *testing.T) {
+	simulate(t, func(t *testing.T, _ *miniredis.Miniredis, rdb *redis.Client) {
+		first, err := reentrant.TryLock(t.Context(), rdb, name, ttl)
+		require.NoError(t, err)
+		require.NoError(t, first.Unlock(t.Context()))
+		next, err := reentrant.TryLock(t.Context(), rdb, name, ttl)
+		require.NoError(t, err)
+
+		assert.ErrorIs(t, first.Unlock(t.Context()), reentrant.ErrLost)
+		assert.NoError(t, next.Unlock(t.Context()))
+	})
+}
+
+func TestRunSkipsTheWorkAfterALoss(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		intercept(t, rdb, "-- renew", func(func() error) error { return io.EOF })
+		lease, err := reentrant.TryLock(t.Context(), rdb, name, ttl)
+		require.NoError(t, err)
+		<-lease.Context().Done() // The deadline passes just before the key would expire.
+		assert.True(t, server.Exists(key))
+
+		assert.ErrorIs(t, lease.Run(t.Context(), mustNotRun(t)), reentrant.ErrLost)
+		assert.False(t, server.Exists(key))
+	})
+}
+
+// The first release fails, so the key is still there. But nothing renews it any more.
+func TestRunSkipsTheWorkAfterUnlock(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		lease, err := reentrant.TryLock(t.Context(), rdb, name, ttl)
+		require.NoError(t, err)
+		server.SetError("ERR out of order")
+		require.ErrorIs(t, lease.Unlock(t.Context()), reentrant.ErrLost)
+		server.SetError("")
+
+		assert.ErrorIs(t, lease.Run(t.Context(), mustNotRun(t)), reentrant.ErrLost)
+	})
+}
+
+func TestLeaseContextCarriesTheOwner(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		outer, err := reentrant.TryLock(t.Context(), rdb, name, ttl)
+		require.NoError(t, err)
+		inner, err := reentrant.TryLock(outer.Context(), rdb, name, ttl)
+		require.NoError(t, err)
+
+		// Holds may end in any order, and each passes the owner on.
+		require.NoError(t, outer.Unlock(t.Context()))
+		elapse(server, 2*ttl)
+		innermost, err := reentrant.TryLock(inner.Context(), rdb, name, ttl)
+		require.NoError(t, err)
+		require.NoError(t, inner.Unlock(t.Context()))
+		assert.True(t, server.Exists(key))
+		require.NoError(t, innermost.Unlock(t.Context()))
+		assert.False(t, server.Exists(key))
+	})
+}

@@ -1,0 +1,120 @@
+// These tests cover the calls that Do is made of. The helpers are in lock_test.go.
+
+package redlock_test
+
+import (
+	"context"
+	"io"
+	"testing"
+	"time"
+
+	"github.com/alicebob/miniredis/v2"
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	redlock "example.com/redislock/06-redlock"
+)
+
+func TestTryLockExcludesOthersUntilUnlock(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		lease, err := redlock.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+		elapse(servers, 2*ttl)
+
+		start := time.Now()
+		_, err = redlock.TryLock(t.Context(), nodes, name, ttl)
+		assert.ErrorIs(t, err, redlock.ErrBusy)
+		assert.Zero(t, time.Since(start), "TryLock does not wait")
+
+		assert.NoError(t, lease.Unlock(t.Context()))
+		assert.Zero(t, countKeys(servers))
+	})
+}
+
+func TestWaitContextDoesNotLimitTheLease(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		waitCtx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		lease, err := redlock.WaitForLock(waitCtx, nodes, name, ttl)
+		require.NoError(t, err)
+
+		err = lease.Run(t.Context(), func(ctx context.Context) error {
+			elapse(servers, 2*ttl)
+			assert.NoError(t, lease.Context().Err())
+			return ctx.Err()
+		})
+		assert.NoError(t, err)
+	})
+}
+
+func TestLeaseReportsALoss(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		lease, err := redlock.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+		for _, server := range servers {
+			server.Del(key)
+		}
+		elapse(servers, ttl/3)
+
+		assert.ErrorIs(t, context.Cause(lease.Context()), redlock.ErrLost)
+		assert.ErrorIs(t, lease.Unlock(t.Context()), redlock.ErrLost)
+	})
+}
+
+func TestUnlockCancelsTheContextBeforeTheRelease(t *testing.T) {
+	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		lease, err := redlock.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+		intercept(t, nodes[0], "-- release", func(send func() error) error {
+			assert.ErrorIs(t, context.Cause(lease.Context()), context.Canceled)
+			return send()
+		})
+		assert.NoError(t, lease.Unlock(lease.Context()), "a cancelled context does not stop it")
+	})
+}
+
+func TestSecondUnlockLeavesTheNextHolderAlone(t *testing.T) {
+	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		first, err := redlock.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+		require.NoError(t, first.Unlock(t.Context()))
+		next, err := redlock.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+
+		assert.ErrorIs(t, first.Unlock(t.Context()), redlock.ErrLost)
+		assert.NoError(t, next.Unlock(t.Context()))
+	})
+}
+
+func TestRunSkipsTheWorkAfterALoss(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		for _, rdb := range nodes {
+			intercept(t, rdb, "-- renew", func(func() error) error { return io.EOF })
+		}
+		lease, err := redlock.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+		<-lease.Context().Done() // The deadline passes just before the key would expire.
+		assert.Equal(t, 3, countKeys(servers))
+
+		assert.ErrorIs(t, lease.Run(t.Context(), mustNotRun(t)), redlock.ErrLost)
+		assert.Zero(t, countKeys(servers))
+	})
+}
+
+// The first release fails, so the key is still there. But nothing renews it any more.
+func TestRunSkipsTheWorkAfterUnlock(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		lease, err := redlock.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+		for _, server := range servers {
+			server.SetError("ERR out of order")
+		}
+		require.ErrorIs(t, lease.Unlock(t.Context()), redlock.ErrLost)
+		for _, server := range servers {
+			server.SetError("")
+		}
+
+		assert.ErrorIs(t, lease.Run(t.Context(), mustNotRun(t)), redlock.ErrLost)
+	})
+}
