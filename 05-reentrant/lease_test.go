@@ -129,3 +129,37 @@ func TestLeaseContextCarriesTheOwner(t *testing.T) {
 		assert.False(t, server.Exists(key))
 	})
 }
+
+// Two background tasks keep the work's context, and lock the name after the work has returned.
+func TestOwnerEndsWithItsHold(t *testing.T) {
+	simulate(t, func(t *testing.T, _ *miniredis.Miniredis, rdb *redis.Client) {
+		var kept context.Context
+		err := reentrant.Do(t.Context(), rdb, name, ttl, func(ctx context.Context) error {
+			kept = context.WithoutCancel(ctx)
+			return nil
+		})
+		require.NoError(t, err)
+
+		first, err := reentrant.TryLock(kept, rdb, name, ttl)
+		require.NoError(t, err)
+		_, err = reentrant.TryLock(kept, rdb, name, ttl)
+		require.ErrorIs(t, err, reentrant.ErrBusy)
+		assert.NoError(t, first.Unlock(t.Context()))
+	})
+}
+
+func TestLostHoldPassesNoOwnerOn(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		lost, err := reentrant.TryLock(t.Context(), rdb, name, ttl)
+		require.NoError(t, err)
+		server.Del(key)
+		elapse(server, ttl/3)
+		kept := context.WithoutCancel(lost.Context())
+
+		first, err := reentrant.TryLock(kept, rdb, name, ttl)
+		require.NoError(t, err)
+		_, err = reentrant.TryLock(kept, rdb, name, ttl)
+		require.ErrorIs(t, err, reentrant.ErrBusy)
+		assert.NoError(t, first.Unlock(t.Context()))
+	})
+}
