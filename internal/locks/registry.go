@@ -169,6 +169,7 @@ var Reentrant = Chapter{
 		requestTimeout: reentrant.WithRequestTimeout,
 		maxHold:        reentrant.WithMaxHold,
 	}),
+	IsReentrant:    true,
 	WithOwner:      reentrant.WithOwner,
 	FromContext:    adaptFromContext(reentrant.FromContext),
 	NilLocker:      adapt((*reentrant.Locker)(nil)),

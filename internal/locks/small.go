@@ -3,7 +3,6 @@ package locks
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"time"
 
@@ -13,44 +12,40 @@ import (
 // A chapter's lock.go is a set of plain functions. This file puts them behind Locker, and
 // small_chapters.go calls them.
 
-var (
-	errBusy    = errors.New("lock not acquired")
-	errNotHeld = errors.New("lock not held")
-)
-
 // Small returns the lock in the chapter's lock.go, or c if it has none.
 //
-// Its Locker ignores [Options], and waits only in Do. Its Lock has a Context method from chapter 04
-// on, and a Fence method that returns 0 before chapter 07.
+// Its Locker ignores [Options], and waits only in Do. From chapter 04 on, its Lock is the chapter's
+// Lease, which has a Context method.
 func (c Chapter) Small() Chapter {
 	funcs, ok := smallLocks[c.Dir]
 	if !ok {
 		return c
 	}
-	small := Chapter{
-		Dir:        c.Dir,
-		Nodes:      c.Nodes,
-		HasFencing: c.HasFencing,
-		IsSmall:    true,
+	return Chapter{
+		Dir:         c.Dir,
+		Nodes:       c.Nodes,
+		HasFencing:  c.HasFencing,
+		IsReentrant: c.IsReentrant,
+		IsSmall:     true,
 		Open: func(nodes []redis.UniversalClient, _ Options) (Locker, error) {
 			return smallLocker{funcs, nodes}, nil
 		},
-		ErrNotAcquired: errBusy,
-		ErrNotHeld:     errNotHeld,
-		ErrExpired:     errNotHeld,
-		ErrStolen:      errNotHeld,
+		ErrNotAcquired: funcs.errBusy,
+		ErrNotHeld:     funcs.errLost,
+		ErrExpired:     funcs.errLost,
+		ErrStolen:      funcs.errLost,
 		ErrLockLost:    funcs.errLost,
 	}
-	if c.WithOwner != nil {
-		small.WithOwner = func(ctx context.Context) context.Context {
-			return context.WithValue(ctx, ownerKey{}, rand.Text())
-		}
-	}
-	return small
 }
 
-// ownerKey is the context key of the owner that TryLock passes to chapter 05's Acquire.
-type ownerKey struct{}
+// Nested returns the context for a call that is nested in outer, which was acquired with ctx. A
+// production lock finds its owner in ctx, but a small lock in the outer Lease's context.
+func Nested(ctx context.Context, outer Lock) context.Context {
+	if lease, ok := outer.(*smallLease); ok {
+		return context.WithoutCancel(lease.Context())
+	}
+	return ctx
+}
 
 // fenceKey is the context key of the fencing token that chapter 07's Do passes to the work.
 type fenceKey struct{}
@@ -63,26 +58,18 @@ func FenceFromContext(ctx context.Context) int64 {
 
 // smallFuncs calls the functions of one lock.go.
 type smallFuncs struct {
-	acquire func(context.Context, request) (h hold, acquired bool, err error)
+	tryLock func(context.Context, request) (Lock, error)
 	do      func(context.Context, request, func(context.Context) error) error
+	errBusy error
 	errLost error // nil in chapter 01
 }
 
-// request holds the arguments of one acquisition.
+// request holds the arguments of one call.
 type request struct {
 	nodes []redis.UniversalClient
 	rdb   redis.UniversalClient // the first node
 	name  string
-	key   string
-	token string
 	ttl   time.Duration
-}
-
-// hold is what can be done with an acquired lock.
-type hold struct {
-	release func(context.Context) (released bool, err error)
-	watch   func(context.Context) context.Context // nil before chapter 04
-	fence   int64
 }
 
 type smallLocker struct {
@@ -90,29 +77,8 @@ type smallLocker struct {
 	nodes []redis.UniversalClient
 }
 
-func (l smallLocker) newRequest(name string, ttl time.Duration) request {
-	return request{
-		nodes: l.nodes,
-		rdb:   l.nodes[0],
-		name:  name,
-		key:   "lock:" + name,
-		token: rand.Text(),
-		ttl:   ttl,
-	}
-}
-
-// TryLock calls Acquire and Watch as Do would, but makes only one attempt.
 func (l smallLocker) TryLock(ctx context.Context, name string, ttl time.Duration) (Lock, error) {
-	h, acquired, err := l.funcs.acquire(ctx, l.newRequest(name, ttl))
-	if !acquired {
-		return nil, cmp.Or(err, errBusy)
-	}
-	lock := &smallLock{name: name, hold: h}
-	if h.watch == nil {
-		return lock, nil
-	}
-	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	return &watchedLock{smallLock: lock, held: h.watch(ctx), stopWatching: stop}, nil
+	return l.funcs.tryLock(ctx, request{l.nodes, l.nodes[0], name, ttl})
 }
 
 func (l smallLocker) Lock(context.Context, string, time.Duration) (Lock, error) {
@@ -122,34 +88,51 @@ func (l smallLocker) Lock(context.Context, string, time.Duration) (Lock, error) 
 func (l smallLocker) Do(
 	ctx context.Context, name string, ttl time.Duration, work func(context.Context) error,
 ) error {
-	return l.funcs.do(ctx, l.newRequest(name, ttl), work)
+	return l.funcs.do(ctx, request{l.nodes, l.nodes[0], name, ttl}, work)
 }
 
-type smallLock struct {
+// chapterLease is the Lease of any lock.go.
+type chapterLease interface {
+	Context() context.Context
+	Unlock(context.Context) error
+}
+
+// smallLease makes a Lease a Lock.
+type smallLease struct {
+	chapterLease
 	name string
-	hold hold
 }
 
-func (l *smallLock) Key() string  { return l.name }
-func (l *smallLock) Fence() int64 { return l.hold.fence }
+// asLock converts the results of a chapter's TryLock.
+func (r request) asLock(lease chapterLease, err error) (Lock, error) {
+	if err != nil {
+		return nil, err
+	}
+	return &smallLease{lease, r.name}, nil
+}
 
-func (l *smallLock) Unlock(ctx context.Context) error {
-	released, err := l.hold.release(context.WithoutCancel(ctx))
+func (l *smallLease) Key() string { return l.name }
+
+func (l *smallLease) Fence() int64 {
+	if fenced, ok := l.chapterLease.(interface{ Fence() int64 }); ok {
+		return fenced.Fence()
+	}
+	return 0
+}
+
+// plainLock is a lock of chapters 01 to 03, which have Acquire and Release but no Lease.
+type plainLock struct {
+	name    string
+	release func(context.Context) (released bool, err error)
+	errLost error
+}
+
+func (l *plainLock) Key() string { return l.name }
+
+func (l *plainLock) Unlock(ctx context.Context) error {
+	released, err := l.release(context.WithoutCancel(ctx))
 	if !released {
-		return cmp.Or(err, errNotHeld)
+		return cmp.Or(err, l.errLost)
 	}
 	return nil
-}
-
-type watchedLock struct {
-	*smallLock
-	held         context.Context
-	stopWatching context.CancelFunc
-}
-
-func (l *watchedLock) Context() context.Context { return l.held }
-
-func (l *watchedLock) Unlock(ctx context.Context) error {
-	l.stopWatching()
-	return l.smallLock.Unlock(ctx)
 }

@@ -1,7 +1,9 @@
 package locks
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 
 	naivesetnx "example.com/redislock/01-naive-setnx"
 	setnxpx "example.com/redislock/02-set-nx-px"
@@ -15,107 +17,89 @@ import (
 // smallLocks has the functions of each chapter's lock.go, by folder.
 var smallLocks = map[string]smallFuncs{
 	"01-naive-setnx": {
-		acquire: func(ctx context.Context, r request) (h hold, acquired bool, err error) {
-			acquired, err = naivesetnx.Acquire(ctx, r.rdb, r.key, r.ttl)
-			h.release = func(ctx context.Context) (bool, error) {
-				err := naivesetnx.Release(ctx, r.rdb, r.key)
+		tryLock: func(ctx context.Context, r request) (Lock, error) {
+			key := "lock:" + r.name
+			if acquired, err := naivesetnx.Acquire(ctx, r.rdb, key, r.ttl); !acquired {
+				return nil, cmp.Or(err, naivesetnx.ErrBusy)
+			}
+			release := func(ctx context.Context) (bool, error) {
+				err := naivesetnx.Release(ctx, r.rdb, key)
 				return err == nil, err
 			}
-			return h, acquired, err
+			return &plainLock{r.name, release, nil}, nil
 		},
 		do: func(ctx context.Context, r request, work func(context.Context) error) error {
 			return naivesetnx.Do(ctx, r.rdb, r.name, r.ttl, work)
 		},
+		errBusy: naivesetnx.ErrBusy,
 	},
 	"02-set-nx-px": {
-		acquire: func(ctx context.Context, r request) (h hold, acquired bool, err error) {
-			acquired, err = setnxpx.Acquire(ctx, r.rdb, r.key, r.token, r.ttl)
-			h.release = func(ctx context.Context) (bool, error) {
-				return setnxpx.Release(ctx, r.rdb, r.key, r.token)
+		tryLock: func(ctx context.Context, r request) (Lock, error) {
+			key, token := "lock:"+r.name, rand.Text()
+			if acquired, err := setnxpx.Acquire(ctx, r.rdb, key, token, r.ttl); !acquired {
+				return nil, cmp.Or(err, setnxpx.ErrBusy)
 			}
-			return h, acquired, err
+			release := func(ctx context.Context) (bool, error) {
+				return setnxpx.Release(ctx, r.rdb, key, token)
+			}
+			return &plainLock{r.name, release, setnxpx.ErrLost}, nil
 		},
 		do: func(ctx context.Context, r request, work func(context.Context) error) error {
 			return setnxpx.Do(ctx, r.rdb, r.name, r.ttl, work)
 		},
+		errBusy: setnxpx.ErrBusy,
 		errLost: setnxpx.ErrLost,
 	},
 	"03-safe-release": {
-		acquire: func(ctx context.Context, r request) (h hold, acquired bool, err error) {
-			acquired, err = saferelease.Acquire(ctx, r.rdb, r.key, r.token, r.ttl)
-			h.release = func(ctx context.Context) (bool, error) {
-				return saferelease.Release(ctx, r.rdb, r.key, r.token)
+		tryLock: func(ctx context.Context, r request) (Lock, error) {
+			key, token := "lock:"+r.name, rand.Text()
+			if acquired, err := saferelease.Acquire(ctx, r.rdb, key, token, r.ttl); !acquired {
+				return nil, cmp.Or(err, saferelease.ErrBusy)
 			}
-			return h, acquired, err
+			release := func(ctx context.Context) (bool, error) {
+				return saferelease.Release(ctx, r.rdb, key, token)
+			}
+			return &plainLock{r.name, release, saferelease.ErrLost}, nil
 		},
 		do: func(ctx context.Context, r request, work func(context.Context) error) error {
 			return saferelease.Do(ctx, r.rdb, r.name, r.ttl, work)
 		},
+		errBusy: saferelease.ErrBusy,
 		errLost: saferelease.ErrLost,
 	},
 	"04-watchdog": {
-		acquire: func(ctx context.Context, r request) (h hold, acquired bool, err error) {
-			deadline, acquired, err := watchdog.Acquire(ctx, r.rdb, r.key, r.token, r.ttl)
-			h.release = func(ctx context.Context) (bool, error) {
-				return watchdog.Release(ctx, r.rdb, r.key, r.token)
-			}
-			h.watch = func(ctx context.Context) context.Context {
-				return watchdog.Watch(ctx, r.rdb, r.key, r.token, deadline, r.ttl)
-			}
-			return h, acquired, err
+		tryLock: func(ctx context.Context, r request) (Lock, error) {
+			return r.asLock(watchdog.TryLock(ctx, r.rdb, r.name, r.ttl))
 		},
 		do: func(ctx context.Context, r request, work func(context.Context) error) error {
 			return watchdog.Do(ctx, r.rdb, r.name, r.ttl, work)
 		},
+		errBusy: watchdog.ErrBusy,
 		errLost: watchdog.ErrLost,
 	},
 	"05-reentrant": {
-		acquire: func(ctx context.Context, r request) (h hold, acquired bool, err error) {
-			owner, ok := ctx.Value(ownerKey{}).(string)
-			if !ok {
-				owner = r.token
-			}
-			deadline, acquired, err := reentrant.Acquire(ctx, r.rdb, r.key, owner, r.token, r.ttl)
-			h.release = func(ctx context.Context) (bool, error) {
-				return reentrant.Release(ctx, r.rdb, r.key, r.token)
-			}
-			h.watch = func(ctx context.Context) context.Context {
-				return reentrant.Watch(ctx, r.rdb, r.key, r.token, deadline, r.ttl)
-			}
-			return h, acquired, err
+		tryLock: func(ctx context.Context, r request) (Lock, error) {
+			return r.asLock(reentrant.TryLock(ctx, r.rdb, r.name, r.ttl))
 		},
 		do: func(ctx context.Context, r request, work func(context.Context) error) error {
 			return reentrant.Do(ctx, r.rdb, r.name, r.ttl, work)
 		},
+		errBusy: reentrant.ErrBusy,
 		errLost: reentrant.ErrLost,
 	},
 	"06-redlock": {
-		acquire: func(ctx context.Context, r request) (h hold, acquired bool, err error) {
-			deadline, acquired, err := redlock.Acquire(ctx, r.nodes, r.key, r.token, r.ttl)
-			h.release = func(ctx context.Context) (bool, error) {
-				return redlock.Release(ctx, r.nodes, r.key, r.token)
-			}
-			h.watch = func(ctx context.Context) context.Context {
-				return redlock.Watch(ctx, r.nodes, r.key, r.token, deadline, r.ttl)
-			}
-			return h, acquired, err
+		tryLock: func(ctx context.Context, r request) (Lock, error) {
+			return r.asLock(redlock.TryLock(ctx, r.nodes, r.name, r.ttl))
 		},
 		do: func(ctx context.Context, r request, work func(context.Context) error) error {
 			return redlock.Do(ctx, r.nodes, r.name, r.ttl, work)
 		},
+		errBusy: redlock.ErrBusy,
 		errLost: redlock.ErrLost,
 	},
 	"07-failover-demo": {
-		acquire: func(ctx context.Context, r request) (h hold, acquired bool, err error) {
-			grant, acquired, err := failover.Acquire(ctx, r.nodes, r.key, r.token, r.ttl)
-			h.release = func(ctx context.Context) (bool, error) {
-				return failover.Release(ctx, r.nodes, r.key, r.token)
-			}
-			h.watch = func(ctx context.Context) context.Context {
-				return failover.Watch(ctx, r.nodes, r.key, r.token, grant.Deadline, r.ttl)
-			}
-			h.fence = grant.Fence
-			return h, acquired, err
+		tryLock: func(ctx context.Context, r request) (Lock, error) {
+			return r.asLock(failover.TryLock(ctx, r.nodes, r.name, r.ttl))
 		},
 		do: func(ctx context.Context, r request, work func(context.Context) error) error {
 			fenced := func(ctx context.Context, fence int64) error {
@@ -123,6 +107,7 @@ var smallLocks = map[string]smallFuncs{
 			}
 			return failover.Do(ctx, r.nodes, r.name, r.ttl, fenced)
 		},
+		errBusy: failover.ErrBusy,
 		errLost: failover.ErrLost,
 	},
 }

@@ -4,6 +4,7 @@ package modelcheck
 
 import (
 	"cmp"
+	"context"
 	"flag"
 	"fmt"
 	"testing"
@@ -117,7 +118,7 @@ func (s Search) plan() sim.Plan {
 		var processes []sim.Process
 		for _, name := range s.clientNames() {
 			a := stage.Actor(name)
-			run := func() { withLock(w, a, a.Work) }
+			run := func() { withLock(a.Context(), w, a, func(context.Context) { a.Work() }) }
 			if s.Nested {
 				run = func() { reenterAndWork(w, a) }
 			}

@@ -15,9 +15,8 @@ const (
 )
 
 // withLock is the program that every client of an exploration runs: it makes one attempt to acquire
-// the lock, calls work and releases the lock.
-func withLock(w *sim.World, a *story.Actor, work func()) {
-	ctx := a.Context()
+// the lock, calls work with the context for a nested call, and releases the lock.
+func withLock(ctx context.Context, w *sim.World, a *story.Actor, work func(context.Context)) {
 	deadline := w.Now() + story.TTL
 	lock, err := a.Locker.TryLock(ctx, lockName, story.TTL)
 	a.Returned(redisKey, err)
@@ -39,17 +38,17 @@ func withLock(w *sim.World, a *story.Actor, work func()) {
 	} else {
 		a.Record(enter)
 	}
-	work()
+	work(locks.Nested(ctx, lock))
 	leave("")
 	a.Returned(redisKey, lock.Unlock(ctx))
 }
 
 // reenterAndWork acquires and releases the lock once more before it works.
 func reenterAndWork(w *sim.World, a *story.Actor) {
-	withLock(w, a, func() {
+	withLock(a.Context(), w, a, func(ctx context.Context) {
 		// Without a Call, the checker would take the second acquire for a renewal of a lost key.
 		a.Record(sim.Event{Kind: sim.Call, Key: redisKey, Text: "TryLock " + story.TTL.String()})
-		withLock(w, a, func() {})
+		withLock(ctx, w, a, func(context.Context) {})
 		a.Work()
 	})
 }

@@ -27,7 +27,8 @@ type Actor struct {
 	lastRead int
 }
 
-// Context returns the context of the actor's calls. With a reentrant lock, it carries the owner.
+// Context returns the context of the actor's outermost calls. With production lock 05, it carries
+// the owner.
 func (a *Actor) Context() context.Context { return a.ctx }
 
 // At advances the clock to the given second of the scenario, and returns a for chaining.
@@ -42,7 +43,11 @@ func (a *Actor) TryLock() {
 	a.Do(func() {
 		key := redisKey(a.stage.Key)
 		a.Record(sim.Event{Kind: sim.Call, Key: key, Text: "TryLock " + TTL.String()})
-		lock, err := a.Locker.TryLock(a.ctx, a.stage.Key, TTL)
+		ctx := a.ctx
+		if len(a.held) > 0 {
+			ctx = locks.Nested(ctx, a.held[len(a.held)-1])
+		}
+		lock, err := a.Locker.TryLock(ctx, a.stage.Key, TTL)
 		a.Returned(key, err)
 		if err != nil {
 			return

@@ -20,7 +20,7 @@ func chapterAdapter(chapter locks.Chapter) locktest.Adapter {
 		Renews:      hasWatchdog,
 		ReportsLoss: hasWatchdog,
 		Extends:     hasWatchdog && !chapter.IsSmall,
-		Reentrant:   chapter.WithOwner != nil,
+		Reentrant:   chapter.IsReentrant,
 		New: func(env locktest.Env) locktest.TryLock {
 			locker := chapter.New(locks.Options{}, env.Redis)
 			return func(ctx context.Context) (locktest.Lock, error) {
@@ -43,7 +43,7 @@ func tryChapterLock(
 	adapted := locktest.Lock{
 		Unlock: lock.Unlock,
 		Reenter: func(context.Context) (locktest.Lock, error) {
-			return tryChapterLock(ctx, locker, env) // The original context carries the owner.
+			return tryChapterLock(locks.Nested(ctx, lock), locker, env)
 		},
 	}
 	if watched, ok := lock.(interface{ Context() context.Context }); ok {

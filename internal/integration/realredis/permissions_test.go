@@ -78,7 +78,7 @@ func documentedRules(ch locks.Chapter) string {
 	switch {
 	case ch.HasQueue:
 		return production.LockRules + " " + production.FairRules
-	case ch.WithOwner != nil:
+	case ch.IsReentrant:
 		return production.LockRules + " " + production.ReentrantRules
 	case ch.HasFencing:
 		return production.LockRules + " " + production.FencingRules

@@ -2,11 +2,15 @@ package safety_test
 
 import (
 	"context"
+	"crypto/rand"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
 )
 
@@ -36,9 +40,11 @@ func TestLostLockIsReported(t *testing.T) {
 
 func testRestartWithoutData(t *testing.T, topo *topology) {
 	var finishing, renewing []*holder
+	var smallChecks []func()
 	for _, ch := range topo.usableLocks() {
 		if ch.IsSmall {
-			continue // Its Do does not expose the lock.
+			smallChecks = append(smallChecks, holdSmallLocks(t, topo, ch))
+			continue
 		}
 		for _, s := range []settings{recommended, defaults} {
 			spec := clientSpec{chapter: ch, settings: s, user: holderUser}
@@ -63,5 +69,36 @@ func testRestartWithoutData(t *testing.T, topo *topology) {
 		assert.Eventually(t, cancelled, waitTimeout, pollInterval, "%s: still working", h.name)
 		assert.ErrorIs(t, context.Cause(h.ctx), h.chapter.ErrLockLost, h.name)
 		assert.ErrorIs(t, h.finish(), h.chapter.ErrLockLost, h.name)
+	}
+	for _, check := range smallChecks {
+		check()
+	}
+}
+
+// holdSmallLocks acquires a lock.go's locks with TryLock. The returned function checks that their
+// loss is reported: by Unlock, and with a watchdog also by the lease's context.
+func holdSmallLocks(t *testing.T, topo *topology, ch locks.Chapter) (checkLost func()) {
+	spec := clientSpec{chapter: ch, settings: recommended, user: holderUser}
+	locker := topo.newLocker(t, spec, locks.Options{})
+	acquire := func(ttl time.Duration) (lock locks.Lock) {
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
+			var err error
+			name := ch.Name() + ":" + rand.Text() // An attempt that times out can leave its key.
+			lock, err = locker.TryLock(t.Context(), name, ttl)
+			assert.NoError(c, err)
+		}, waitTimeout, pollInterval, ch.Name())
+		return lock
+	}
+	finishing, renewing := acquire(endlessTTL), acquire(mediumTTL)
+
+	return func() {
+		assert.ErrorIs(t, finishing.Unlock(t.Context()), ch.ErrLockLost, ch.Name())
+		if renews(ch) {
+			ctx := renewing.(interface{ Context() context.Context }).Context()
+			cancelled := func() bool { return ctx.Err() != nil }
+			assert.Eventually(t, cancelled, waitTimeout, pollInterval, ch.Name())
+			assert.ErrorIs(t, context.Cause(ctx), ch.ErrLockLost, ch.Name())
+		}
+		assert.ErrorIs(t, renewing.Unlock(t.Context()), ch.ErrLockLost, ch.Name())
 	}
 }

@@ -135,7 +135,7 @@ func (w *workload) run(ctx context.Context, c *client) {
 	for !w.stopping.Load() && ctx.Err() == nil {
 		w.awaitEndOfRest()
 		if w.chapter.IsSmall {
-			w.incrementWithDo(ctx, c)
+			w.incrementWithSmallLock(ctx, c)
 			continue
 		}
 		err := w.increment(ctx, c)
@@ -178,13 +178,19 @@ func (w *workload) increment(ctx context.Context, c *client) error {
 	return err
 }
 
-// incrementWithDo is increment for a small lock. Such a lock does not ride out an outage, so Do may
-// fail; awaitProgress notices if it keeps failing.
-func (w *workload) incrementWithDo(ctx context.Context, c *client) {
-	_ = c.locker.Do(ctx, w.name, ttl, func(ctx context.Context) error {
-		w.criticalSection(c, locks.FenceFromContext(ctx))
-		return nil
-	})
+// incrementWithSmallLock is increment for a lock.go. The first client calls TryLock and Unlock, and
+// the others Do. Such a lock does not ride out an outage, so any call may fail; awaitProgress
+// notices if a client keeps failing.
+func (w *workload) incrementWithSmallLock(ctx context.Context, c *client) {
+	if c != w.clients[0] {
+		_ = c.locker.Do(ctx, w.name, ttl, func(ctx context.Context) error {
+			w.criticalSection(c, locks.FenceFromContext(ctx))
+			return nil
+		})
+	} else if lock, err := c.locker.TryLock(ctx, w.name, ttl); err == nil {
+		w.criticalSection(c, locks.FenceOf(lock))
+		_ = lock.Unlock(ctx)
+	}
 	// The backoff is fixed and long, so leave the waiters a chance.
 	time.Sleep(rand.N(4 * maxIdleTime))
 }

@@ -75,7 +75,7 @@ func (h *holder) work(ctx context.Context) error {
 		// The last write ignores a lost lock on purpose, like one that a pause has delayed.
 		defer h.write(ctx, fence)
 	}
-	if reentrant := h.chapter.WithOwner != nil; reentrant {
+	if h.chapter.IsReentrant {
 		return h.locker.Do(ctx, lockName, h.ttl, func(ctx context.Context) error {
 			h.log.Print("acquired again by the same owner")
 			h.hold(ctx)
