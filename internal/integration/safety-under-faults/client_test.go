@@ -64,7 +64,8 @@ func (topo *topology) newClient(addr string, spec clientSpec) redis.UniversalCli
 	switch {
 	case topo.group != nil:
 		opts := common.Failover()
-		if configure {
+		// These settings turn off go-redis's retries, so a small lock gets them only if it must.
+		if configure && (!spec.chapter.IsSmall || topo.needsSettings) {
 			production.ConfigureSentinel(opts)
 		}
 		opts.Dialer = spec.network.reroute(opts.Dialer)
@@ -110,13 +111,8 @@ func (topo *topology) connectionOptions(addr, user string) *redis.UniversalOptio
 	return opts
 }
 
-// needsDeadlines reports whether a lock depends on go-redis to time out its commands.
-func needsDeadlines(ch locks.Chapter) bool {
-	if ch.IsSmall {
-		return ch.Nodes == 1
-	}
-	return !renews(ch)
-}
+// needsDeadlines reports whether a lock depends on go-redis to enforce its own timeouts.
+func needsDeadlines(ch locks.Chapter) bool { return !ch.IsSmall && !renews(ch) }
 
 // renews reports whether a lock has a watchdog.
 func renews(ch locks.Chapter) bool { return ch.Number() >= "04" }

@@ -67,6 +67,7 @@ func TestLocksStaySafe(t *testing.T) {
 }
 
 func testFault(t *testing.T, topo *topology, fault fault) {
+	topo.needsSettings = fault.needsSettings
 	all := startWorkloads(t, topo, fault.holderTTL)
 	all.awaitProgress(2)
 	fault.inject(t, topo, all)

@@ -65,6 +65,8 @@ type topology struct {
 	failOver func(workloads)   // promotes replica without losing writes
 	group    *redistest.Group
 	cluster  *redistest.Cluster
+
+	needsSettings bool // as in the fault that will be injected
 }
 
 func standalone(t *testing.T, config redistest.Config) *topology {
