@@ -24,7 +24,7 @@ func Example() {
 		return nil
 	})
 	if err != nil {
-		log.Fatal(err) // ErrLost if the work ran, but may not have held the lock to the end
+		log.Fatal(err) // ErrLost if the lock may have been lost before its release
 	}
 	// Output: updating the order
 }

@@ -38,7 +38,7 @@ func ConfigureRedlockNode(opts *redis.Options) {
 	opts.DialerRetries = 1 // report a refused connection at once
 }
 
-// ConfigureDeadlines is for production lock 03, and for lock.go up to chapter 05.
+// ConfigureDeadlines is for production lock 03.
 func ConfigureDeadlines(opts *redis.UniversalOptions) {
 	opts.ContextTimeoutEnabled = true // a deadline also interrupts a command in flight
 }

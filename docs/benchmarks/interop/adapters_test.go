@@ -19,6 +19,7 @@ import (
 	reentrant "example.com/redislock/05-reentrant/production"
 	redlock "example.com/redislock/06-redlock/production"
 	failover "example.com/redislock/07-failover-demo/production"
+	"example.com/redislock/internal/locks"
 )
 
 const (
@@ -33,9 +34,14 @@ type unlockFunc func(context.Context) error
 // A tryLockFunc makes one attempt to acquire the lock, and returns errBusy if it is held.
 type tryLockFunc func(context.Context) (unlockFunc, error)
 
-func newChapterLock(t *testing.T, dir, prefix string, nodes []redis.UniversalClient) tryLockFunc {
+func newChapterLock(
+	t *testing.T, ch locks.Chapter, prefix string, nodes []redis.UniversalClient,
+) tryLockFunc {
+	if ch.IsSmall { // Its prefix is in its source.
+		return adapt(ch.New(locks.Options{}, nodes...).TryLock, ch.ErrNotAcquired)
+	}
 	const timeout = 10 * time.Second // for a busy machine
-	switch dir {
+	switch ch.Dir {
 	case "03-safe-release":
 		locker := saferelease.New(nodes[0], saferelease.WithKeyPrefix(prefix))
 		return adapt(locker.TryLock, saferelease.ErrNotAcquired)
@@ -62,7 +68,7 @@ func newChapterLock(t *testing.T, dir, prefix string, nodes []redis.UniversalCli
 		require.NoError(t, err)
 		return adapt(locker.TryLock, failover.ErrNotAcquired)
 	default:
-		t.Fatalf("no adapter for %s", dir)
+		t.Fatalf("no adapter for %s", ch.Dir)
 		return nil
 	}
 }

@@ -1,9 +1,15 @@
 package interop
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -16,33 +22,80 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-func TestEmptyPrefixExcludesOtherLibraries(t *testing.T) {
-	forEachPair(t, "", func(t *testing.T, p pair) {
-		requireExcludes(t, p.theirs, p.ours)
-		requireExcludes(t, p.ours, p.theirs)
+var productionLocks = []locks.Chapter{
+	locks.SafeRelease, locks.Watchdog, locks.Fair, locks.Reentrant, locks.Redlock, locks.Fenced,
+}
 
-		const rounds = 20
-		workers := []tryLockFunc{p.ours, p.theirs, p.ours, p.theirs}
-		require.NoError(t, p.storage.Set(t.Context(), "sum", 0, 0).Err())
-		var wg sync.WaitGroup
-		for _, tryLock := range workers {
-			wg.Go(func() {
-				for range rounds {
-					if !assert.NoError(t, increment(t.Context(), tryLock, p.storage)) {
-						return
-					}
-				}
-			})
-		}
-		wg.Wait()
-		sum, err := p.storage.Get(t.Context(), "sum").Int()
+// smallLocks have a TryLock. Chapter 05's cannot share a key, because its key is a hash.
+var smallLocks = []locks.Chapter{
+	locks.Watchdog.Small(), locks.Redlock.Small(), locks.Fenced.Small(),
+}
+
+func TestEmptyPrefixExcludesOtherLibraries(t *testing.T) {
+	forEachPair(t, productionLocks, "", testExclusion)
+}
+
+// This test removes the prefix from each lock.go, as a reader would in their copy, and runs itself
+// again with those files.
+func TestEditedLockGoExcludesOtherLibraries(t *testing.T) {
+	if os.Getenv("LOCK_GO_IS_EDITED") != "" {
+		forEachPair(t, smallLocks, "", testExclusion)
+		return
+	}
+	redistest.Start(t) // Skips this run too if Redis is not installed.
+	cmd := exec.Command("go", "test", "-vet=off", "-count=1", "-v", "-run=^"+t.Name()+"$",
+		"-overlay="+overlayWithoutPrefix(t))
+	cmd.Env = append(os.Environ(), "LOCK_GO_IS_EDITED=1")
+	output, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	require.Contains(t, string(output), "--- PASS: "+t.Name()+"/04-watchdog")
+}
+
+// overlayWithoutPrefix returns the file for go's -overlay flag.
+func overlayWithoutPrefix(t *testing.T) string {
+	write := func(data []byte) string {
+		name := filepath.Join(t.TempDir(), "file")
+		require.NoError(t, os.WriteFile(name, data, 0o644))
+		return name
+	}
+	replace := map[string]string{}
+	for _, ch := range smallLocks {
+		name, err := filepath.Abs("../../../" + ch.Dir + "/lock.go")
 		require.NoError(t, err)
-		require.Equal(t, rounds*len(workers), sum)
-	})
+		source, err := os.ReadFile(name)
+		require.NoError(t, err)
+		replace[name] = write(bytes.Replace(source, []byte(`"lock:"`), []byte(`""`), 1))
+	}
+	overlay, err := json.Marshal(struct{ Replace map[string]string }{replace})
+	require.NoError(t, err)
+	return write(overlay)
+}
+
+func testExclusion(t *testing.T, p pair) {
+	requireExcludes(t, p.theirs, p.ours)
+	requireExcludes(t, p.ours, p.theirs)
+
+	const rounds = 20
+	workers := []tryLockFunc{p.ours, p.theirs, p.ours, p.theirs}
+	require.NoError(t, p.storage.Set(t.Context(), "sum", 0, 0).Err())
+	var wg sync.WaitGroup
+	for _, tryLock := range workers {
+		wg.Go(func() {
+			for range rounds {
+				if !assert.NoError(t, increment(t.Context(), tryLock, p.storage)) {
+					return
+				}
+			}
+		})
+	}
+	wg.Wait()
+	sum, err := p.storage.Get(t.Context(), "sum").Int()
+	require.NoError(t, err)
+	require.Equal(t, rounds*len(workers), sum)
 }
 
 func TestDifferentPrefixAllowsTwoHolders(t *testing.T) {
-	forEachPair(t, "lock:", func(t *testing.T, p pair) {
+	forEachPair(t, slices.Concat(productionLocks, smallLocks), "lock:", func(t *testing.T, p pair) {
 		unlockTheirs, err := p.theirs(t.Context())
 		require.NoError(t, err)
 		unlockOurs, err := p.ours(t.Context())
@@ -58,7 +111,8 @@ type pair struct {
 	storage      redis.UniversalClient
 }
 
-func forEachPair(t *testing.T, prefix string, test func(*testing.T, pair)) {
+// forEachPair passes prefix to the production locks.
+func forEachPair(t *testing.T, chapters []locks.Chapter, prefix string, test func(*testing.T, pair)) {
 	libraries := []struct {
 		name     string
 		maxNodes int
@@ -67,18 +121,15 @@ func forEachPair(t *testing.T, prefix string, test func(*testing.T, pair)) {
 		{name: "redsync", maxNodes: 3, newLock: newRedsync},
 		{name: "bsm", maxNodes: 1, newLock: newBSM},
 	}
-	for _, ch := range locks.Packages {
-		if ch.Number() < "03" {
-			continue // these locks have no key prefix option
-		}
+	for _, ch := range chapters {
 		for _, library := range libraries {
-			t.Run(ch.Dir+"/"+library.name, func(t *testing.T) {
+			t.Run(ch.Name()+"/"+library.name, func(t *testing.T) {
 				var nodes []redis.UniversalClient
 				for range min(ch.Nodes, library.maxNodes) {
 					nodes = append(nodes, redistest.Start(t).Client(t))
 				}
 				test(t, pair{
-					ours:    newChapterLock(t, ch.Dir, prefix, nodes),
+					ours:    newChapterLock(t, ch, prefix, nodes),
 					theirs:  library.newLock(nodes),
 					storage: nodes[0],
 				})

@@ -1,0 +1,83 @@
+package lifting
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	lock "example.com/redislock/04-watchdog"
+)
+
+// This file has the ways in which an application calls chapter 04's lock.go.
+
+func skipIfBusy(ctx context.Context, rdb *redis.Client, work func(context.Context) error) error {
+	lease, err := lock.TryLock(ctx, rdb, "report", 30*time.Second)
+	if errors.Is(err, lock.ErrBusy) {
+		return nil // Another process is doing the work.
+	}
+	if err != nil {
+		return err
+	}
+	return lease.Run(ctx, work) // Renews, cancels the work after a loss, and releases.
+}
+
+func waitBriefly(ctx context.Context, rdb *redis.Client, work func(context.Context) error) error {
+	waitCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	lease, err := lock.WaitForLock(waitCtx, rdb, "order:1", 30*time.Second)
+	if err != nil {
+		return err // ErrBusy after two seconds, or a Redis failure
+	}
+	return lease.Run(ctx, work) // Not waitCtx, which would cancel the work after two seconds.
+}
+
+type mutex interface {
+	Lock(ctx context.Context, name string) (workCtx context.Context, unlock func() error, err error)
+}
+
+type redisMutex struct{ rdb *redis.Client }
+
+func (m redisMutex) Lock(ctx context.Context, name string) (context.Context, func() error, error) {
+	lease, err := lock.WaitForLock(ctx, m.rdb, name, 30*time.Second)
+	if err != nil {
+		return nil, nil, err
+	}
+	// The lease's context is cancelled by a loss, but not by a shutdown. Add that.
+	workCtx, cancel := context.WithCancel(lease.Context())
+	stop := context.AfterFunc(ctx, cancel)
+	unlock := func() error {
+		stop()
+		return lease.Unlock(ctx)
+	}
+	return workCtx, unlock, nil
+}
+
+func withMutex(ctx context.Context, m mutex, work func(context.Context) error) (err error) {
+	workCtx, unlock, err := m.Lock(ctx, "order:1")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, unlock()) }() // A bare defer would drop ErrLost.
+	return work(workCtx)
+}
+
+func lead(ctx context.Context, rdb *redis.Client, work func(context.Context) error) {
+	for ctx.Err() == nil {
+		if err := lock.Do(ctx, rdb, "leader", 30*time.Second, work); err != nil {
+			slog.Warn("not the leader", "error", err) // ErrLost, an outage or the work's error
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(time.Second): // Avoids a busy loop during an outage.
+		}
+	}
+}
+
+func oncePerHour(ctx context.Context, rdb *redis.Client) (bool, error) {
+	_, first, err := lock.Acquire(ctx, rdb, "lock:reminder", rand.Text(), time.Hour)
+	return first, err
+}

@@ -1,0 +1,179 @@
+package lifting
+
+import (
+	"context"
+	"log"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	lock "example.com/redislock/04-watchdog"
+	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/sim/timeline"
+)
+
+type workFunc = func(context.Context) error
+
+// A shape is one way to run work under a lock.
+type shape struct {
+	key string
+	run func(context.Context, *redis.Client, workFunc) error
+}
+
+var shapes = map[string]shape{
+	"skip if busy": {"lock:report", skipIfBusy},
+	"bounded wait": {"lock:order:1", waitBriefly},
+	"pair": {"lock:order:1", func(ctx context.Context, rdb *redis.Client, work workFunc) error {
+		return withMutex(ctx, redisMutex{rdb}, work)
+	}},
+}
+
+// simulate runs test in virtual time, with a client of one Redis.
+func simulate(t *testing.T, test func(*sim.World, *sim.Node, *redis.Client)) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		test(w, node, w.AddClient("A", node).Redis().(*redis.Client))
+	})
+}
+
+// workFor returns work that takes d, unless its context is cancelled first.
+func workFor(d time.Duration) workFunc {
+	return func(ctx context.Context) error {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(d):
+			return nil
+		}
+	}
+}
+
+func TestShapes(t *testing.T) {
+	for name, s := range shapes {
+		t.Run(name+"/long work keeps the lock", func(t *testing.T) {
+			simulate(t, func(w *sim.World, node *sim.Node, rdb *redis.Client) {
+				assert.NoError(w, s.run(context.Background(), rdb, workFor(2*time.Minute)))
+				assert.Equal(w, 2*time.Minute, w.Now().Round(time.Second))
+				assert.Empty(w, node.Value(s.key))
+			})
+		})
+		t.Run(name+"/a shutdown cancels the work", func(t *testing.T) {
+			simulate(t, func(w *sim.World, node *sim.Node, rdb *redis.Client) {
+				ctx, shutDown := context.WithCancel(context.Background())
+				time.AfterFunc(5*time.Second, shutDown)
+				err := s.run(ctx, rdb, workFor(time.Minute))
+				assert.ErrorIs(w, err, context.Canceled)
+				assert.NotErrorIs(w, err, lock.ErrLost)
+				assert.Empty(w, node.Value(s.key))
+			})
+		})
+		t.Run(name+"/a loss cancels the work and is returned", func(t *testing.T) {
+			simulate(t, func(w *sim.World, node *sim.Node, rdb *redis.Client) {
+				err := s.run(context.Background(), rdb, func(ctx context.Context) error {
+					node.Delete(s.key)
+					assert.Error(w, workFor(time.Minute)(ctx))
+					return nil
+				})
+				assert.ErrorIs(w, err, lock.ErrLost)
+			})
+		})
+		t.Run(name+"/an outage is an error", func(t *testing.T) {
+			simulate(t, func(w *sim.World, node *sim.Node, rdb *redis.Client) {
+				node.FailCommands("ERR out of order")
+				assert.ErrorContains(w, s.run(context.Background(), rdb, mustNotRun(w)), "out of order")
+			})
+		})
+	}
+}
+
+func mustNotRun(w *sim.World) workFunc {
+	return func(context.Context) error {
+		w.Errorf("the work ran")
+		return nil
+	}
+}
+
+func TestShapesOnABusyLock(t *testing.T) {
+	simulate(t, func(w *sim.World, _ *sim.Node, rdb *redis.Client) {
+		ctx := context.Background()
+		require.NoError(w, rdb.MSet(ctx, "lock:report", "B", "lock:order:1", "B").Err())
+
+		assert.NoError(w, skipIfBusy(ctx, rdb, mustNotRun(w)))
+		assert.Zero(w, w.Now().Round(time.Second))
+
+		assert.ErrorIs(w, waitBriefly(ctx, rdb, mustNotRun(w)), lock.ErrBusy)
+		assert.Equal(w, 2*time.Second, w.Now().Round(time.Second))
+
+		ctx, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		assert.ErrorIs(w, withMutex(ctx, redisMutex{rdb}, mustNotRun(w)), lock.ErrBusy)
+	})
+}
+
+// The leader is partitioned, and must step down before the standby takes over.
+func TestLeaderStepsDownAndReportsTheLoss(t *testing.T) {
+	var logged strings.Builder
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&logged)
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		a, b := w.AddClient("A", node), w.AddClient("B", node)
+		ctx, shutDown := context.WithCancel(context.Background())
+		events := make(chan string, 10)
+		var candidates sync.WaitGroup
+		for _, c := range []*sim.Client{a, b} {
+			candidates.Go(func() {
+				lead(ctx, c.Redis().(*redis.Client), func(ctx context.Context) error {
+					events <- c.Name() + " leads"
+					<-ctx.Done()
+					events <- c.Name() + " stops"
+					return nil
+				})
+			})
+			time.Sleep(time.Minute)
+		}
+		a.Partition()
+		time.Sleep(time.Minute)
+		shutDown()
+		candidates.Wait()
+
+		close(events)
+		var order []string
+		for event := range events {
+			order = append(order, event)
+		}
+		assert.Equal(w, []string{"A leads", "A stops", "B leads", "B stops"}, order)
+		assert.Empty(w, node.Value("lock:leader"))
+	})
+	assert.Contains(t, logged.String(), lock.ErrLost.Error())
+}
+
+func TestMarkerExpiresByItself(t *testing.T) {
+	simulate(t, func(w *sim.World, _ *sim.Node, rdb *redis.Client) {
+		for _, want := range []bool{true, false, true} {
+			first, err := oncePerHour(context.Background(), rdb)
+			require.NoError(w, err)
+			assert.Equal(w, want, first)
+			time.Sleep(40 * time.Minute)
+		}
+	})
+}
+
+// The page tells the reader to change the prefix in one place.
+func TestKeyPrefixAppearsOnce(t *testing.T) {
+	files, err := filepath.Glob("../../0*/lock.go")
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		require.NoError(t, err)
+		assert.Equal(t, 1, strings.Count(string(source), `"lock:"`), file)
+	}
+}
