@@ -16,10 +16,10 @@ import (
 func TestDiffIsPlain(t *testing.T) {
 	longLine := "\treturn 3 //" + strings.Repeat(" word", 30)
 	r := repotest.New(t, gosource.Files{
-		"03-three/lock.go":       "package three\n\nfunc New() int {\n" + longLine + "\n}\n",
-		"03-three/storage.go":    "package three\n",
-		"03-three/deprecated.go": "package three\n",
-		"03-three/lock_test.go":  "package three\n",
+		"03-three/lock.go":      "package three\n\nfunc New() int {\n" + longLine + "\n}\n",
+		"03-three/storage.go":   "package three\n",
+		"03-three/old_names.go": "package three\n",
+		"03-three/lock_test.go": "package three\n",
 	})
 	var out strings.Builder
 	require.NoError(t, Show(r, repo.Derivation{Dir: "03-three", Base: "01-one"}, &out, term.NoColour))

@@ -70,7 +70,7 @@ func (r *Repo) Path(name string) string { return filepath.Join(r.Root, name) }
 // Lesson reads the code that the chapter in dir teaches: lock.go and any file that supports it.
 func (r *Repo) Lesson(dir string) (gosource.Files, error) {
 	code, err := gosource.ReadPackage(r.Path(dir))
-	delete(code, "deprecated.go")
+	delete(code, "old_names.go")
 	return code, err
 }
 

@@ -1,6 +1,11 @@
 // This file keeps programs working that import the production lock from this path.
-// It is not part of the lesson, and lock.go does not need it.
+// lock.go does not need it. Its name sorts after lock.go, so go doc prints the comment below last.
 
+// Call [Do] with a lock's name. It is built on [Acquire] and [Release], which take the Redis key.
+// Its errors are [ErrBusy] and [ErrLost].
+//
+// Every other name, such as New, Locker and Lock, is deprecated and not part of the lesson. Those
+// names belong to the chapter's production package.
 package saferelease
 
 import (
@@ -21,20 +26,22 @@ type Lock = production.Lock
 // Deprecated: Use [production.Option].
 type Option = production.Option
 
-// Deprecated: Use [production.ErrNotAcquired].
-var ErrNotAcquired = production.ErrNotAcquired
+var (
+	// Deprecated: Use [production.ErrNotAcquired].
+	ErrNotAcquired = production.ErrNotAcquired
 
-// Deprecated: Use [production.ErrNotHeld].
-var ErrNotHeld = production.ErrNotHeld
+	// Deprecated: Use [production.ErrNotHeld].
+	ErrNotHeld = production.ErrNotHeld
 
-// Deprecated: Use [production.ErrExpired].
-var ErrExpired = production.ErrExpired
+	// Deprecated: Use [production.ErrExpired].
+	ErrExpired = production.ErrExpired
 
-// Deprecated: Use [production.ErrStolen].
-var ErrStolen = production.ErrStolen
+	// Deprecated: Use [production.ErrStolen].
+	ErrStolen = production.ErrStolen
 
-// Deprecated: Use [production.ErrReleaseUnconfirmed].
-var ErrReleaseUnconfirmed = production.ErrReleaseUnconfirmed
+	// Deprecated: Use [production.ErrReleaseUnconfirmed].
+	ErrReleaseUnconfirmed = production.ErrReleaseUnconfirmed
+)
 
 // Deprecated: Use [production.New].
 func New(rdb redis.UniversalClient, opts ...Option) *Locker { return production.New(rdb, opts...) }

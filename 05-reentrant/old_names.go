@@ -1,16 +1,21 @@
 // This file keeps programs working that import the production lock from this path.
-// It is not part of the lesson, and lock.go does not need it.
+// lock.go does not need it. Its name sorts after lock.go, so go doc prints the comment below last.
 
-package redlock
+// Call [TryLock] or [WaitForLock] with a lock's name and then [Lease.Run], or call [Do], which
+// waits and runs. Their errors are [ErrBusy] and [ErrLost]. The algorithm is in [Acquire],
+// [Release], [Renew] and [Watch], which take the Redis key.
+//
+// Every other name, such as New, Locker and Lock, is deprecated and not part of the lesson. Those
+// names belong to the chapter's production package.
+package reentrant
 
 import (
 	"context"
-	"io"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
-	production "example.com/redislock/06-redlock/production"
+	production "example.com/redislock/05-reentrant/production"
 )
 
 // Deprecated: Use [production.Locker].
@@ -22,40 +27,31 @@ type Lock = production.Lock
 // Deprecated: Use [production.Option].
 type Option = production.Option
 
-// Deprecated: Use [production.Config].
-type Config = production.Config
+var (
+	// Deprecated: Use [production.ErrNotAcquired].
+	ErrNotAcquired = production.ErrNotAcquired
 
-// Deprecated: Use [production.Duration].
-type Duration = production.Duration
+	// Deprecated: Use [production.ErrNotHeld].
+	ErrNotHeld = production.ErrNotHeld
 
-// Deprecated: Use [production.ErrNotAcquired].
-var ErrNotAcquired = production.ErrNotAcquired
+	// Deprecated: Use [production.ErrExpired].
+	ErrExpired = production.ErrExpired
 
-// Deprecated: Use [production.ErrNotHeld].
-var ErrNotHeld = production.ErrNotHeld
+	// Deprecated: Use [production.ErrStolen].
+	ErrStolen = production.ErrStolen
 
-// Deprecated: Use [production.ErrExpired].
-var ErrExpired = production.ErrExpired
+	// Deprecated: Use [production.ErrReleaseUnconfirmed].
+	ErrReleaseUnconfirmed = production.ErrReleaseUnconfirmed
 
-// Deprecated: Use [production.ErrStolen].
-var ErrStolen = production.ErrStolen
-
-// Deprecated: Use [production.ErrReleaseUnconfirmed].
-var ErrReleaseUnconfirmed = production.ErrReleaseUnconfirmed
-
-// Deprecated: Use [production.ErrLockLost].
-var ErrLockLost = production.ErrLockLost
+	// Deprecated: Use [production.ErrLockLost].
+	ErrLockLost = production.ErrLockLost
+)
 
 // Deprecated: Use [production.New].
-func New(clients []redis.UniversalClient, opts ...Option) (*Locker, error) {
-	return production.New(clients, opts...)
-}
+func New(rdb redis.UniversalClient, opts ...Option) *Locker { return production.New(rdb, opts...) }
 
 // Deprecated: Use [production.FromContext].
 func FromContext(ctx context.Context) *Lock { return production.FromContext(ctx) }
-
-// Deprecated: Use [production.ReadConfig].
-func ReadConfig(r io.Reader) (Config, error) { return production.ReadConfig(r) }
 
 // Deprecated: Use [production.WithBackoff].
 func WithBackoff(initial, maximum time.Duration) Option {
@@ -70,6 +66,9 @@ func WithKeyPrefix(prefix string) Option { return production.WithKeyPrefix(prefi
 
 // Deprecated: Use [production.WithMaxHold].
 func WithMaxHold(d time.Duration) Option { return production.WithMaxHold(d) }
+
+// Deprecated: Use [production.WithOwner].
+func WithOwner(ctx context.Context) context.Context { return production.WithOwner(ctx) }
 
 // Deprecated: Use [production.WithPatience].
 func WithPatience(d time.Duration) Option { return production.WithPatience(d) }

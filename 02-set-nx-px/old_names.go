@@ -1,6 +1,11 @@
 // This file keeps programs working that import the Locker from this path.
-// It is not part of the lesson, and lock.go does not need it.
+// lock.go does not need it. Its name sorts after lock.go, so go doc prints the comment below last.
 
+// Call [Do] with a lock's name. It is built on [Acquire] and [Release], which take the Redis key.
+// Its errors are [ErrBusy] and [ErrLost].
+//
+// Every other name, such as New, Locker and Lock, is deprecated and not part of the lesson. Use
+// 03-safe-release/production in their place.
 package setnxpx
 
 import (
@@ -20,17 +25,19 @@ type Lock = deprecated.Lock
 // Deprecated: Use Option in 03-safe-release/production.
 type Option = deprecated.Option
 
-// Deprecated: Use ErrNotAcquired in 03-safe-release/production.
-var ErrNotAcquired = deprecated.ErrNotAcquired
+var (
+	// Deprecated: Use ErrNotAcquired in 03-safe-release/production.
+	ErrNotAcquired = deprecated.ErrNotAcquired
 
-// Deprecated: Use ErrNotHeld in 03-safe-release/production.
-var ErrNotHeld = deprecated.ErrNotHeld
+	// Deprecated: Use ErrNotHeld in 03-safe-release/production.
+	ErrNotHeld = deprecated.ErrNotHeld
 
-// Deprecated: Use ErrExpired in 03-safe-release/production.
-var ErrExpired = deprecated.ErrExpired
+	// Deprecated: Use ErrExpired in 03-safe-release/production.
+	ErrExpired = deprecated.ErrExpired
 
-// Deprecated: Use ErrStolen in 03-safe-release/production.
-var ErrStolen = deprecated.ErrStolen
+	// Deprecated: Use ErrStolen in 03-safe-release/production.
+	ErrStolen = deprecated.ErrStolen
+)
 
 // Deprecated: Use New in 03-safe-release/production.
 func New(rdb redis.UniversalClient, opts ...Option) *Locker { return deprecated.New(rdb, opts...) }
