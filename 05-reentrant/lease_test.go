@@ -163,3 +163,22 @@ func TestLostHoldPassesNoOwnerOn(t *testing.T) {
 		assert.NoError(t, first.Unlock(t.Context()))
 	})
 }
+
+// A helper locks the name and starts a background task, for which the outer work then waits.
+func TestEndedHoldDoesNotHideALiveOneAroundIt(t *testing.T) {
+	simulate(t, func(t *testing.T, _ *miniredis.Miniredis, rdb *redis.Client) {
+		err := reentrant.Do(t.Context(), rdb, name, ttl, func(ctx context.Context) error {
+			var kept context.Context
+			err := reentrant.Do(ctx, rdb, name, ttl, func(ctx context.Context) error {
+				kept = context.WithoutCancel(ctx)
+				return nil
+			})
+			require.NoError(t, err)
+
+			task, err := reentrant.TryLock(kept, rdb, name, ttl)
+			require.NoError(t, err)
+			return task.Unlock(ctx)
+		})
+		assert.NoError(t, err)
+	})
+}
