@@ -67,7 +67,8 @@ func retry(ctx context.Context, attempt func() (acquired bool, err error)) error
 	wasBusy := false
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		acquired, err := attempt()
-		if wasBusy && err != nil && errors.Is(err, ctx.Err()) { // The wait ended during a retry.
+		// A retry that the end of the wait cuts short is not an outage.
+		if wasBusy && ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 			return fmt.Errorf("%w: %w", ErrBusy, err)
 		}
 		if acquired || err != nil {

@@ -24,7 +24,7 @@ func Example() {
 		return nil
 	})
 	if err != nil {
-		log.Fatal(err) // ErrLost if the lock may have been lost before its release
+		log.Fatal(err) // ErrLost if the lock was lost, or its release is unconfirmed
 	}
 	// Output: updating the order
 }

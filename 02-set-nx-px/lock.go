@@ -17,7 +17,7 @@ import (
 // ErrBusy means that the lock was not acquired, because it was held when Redis last replied.
 var ErrBusy = errors.New("lock busy")
 
-// ErrLost means that the lock may have been lost before its release.
+// ErrLost means that the lock was lost, or that Redis did not confirm its release.
 var ErrLost = errors.New("lock lost")
 
 // Acquire makes one attempt to acquire the lock. The token is a random value that tells this
@@ -82,7 +82,8 @@ func retry(ctx context.Context, attempt func() (acquired bool, err error)) error
 	wasBusy := false
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		acquired, err := attempt()
-		if wasBusy && err != nil && errors.Is(err, ctx.Err()) { // The wait ended during a retry.
+		// A retry that the end of the wait cuts short is not an outage.
+		if wasBusy && ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 			return fmt.Errorf("%w: %w", ErrBusy, err)
 		}
 		if acquired || err != nil {

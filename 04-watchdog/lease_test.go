@@ -5,6 +5,7 @@ package watchdog_test
 import (
 	"context"
 	"io"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -83,6 +84,40 @@ func TestSecondUnlockLeavesTheNextHolderAlone(t *testing.T) {
 		assert.ErrorIs(t, first.Unlock(t.Context()), watchdog.ErrLost)
 		assert.NoError(t, next.Unlock(t.Context()))
 	})
+}
+
+// Hooks such as tracing need the values, even after the caller's context has been cancelled.
+func TestRenewalAndReleaseKeepTheContextValues(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		var traced atomic.Int64
+		rdb.AddHook(traceCounter{count: &traced})
+		ctx, cancel := context.WithCancel(context.WithValue(t.Context(), traceKey{}, "trace"))
+		lease, err := watchdog.TryLock(ctx, rdb, name, ttl)
+		require.NoError(t, err)
+		cancel()
+
+		traced.Store(0)
+		elapse(server, ttl/3)
+		require.NoError(t, lease.Unlock(ctx))
+		assert.EqualValues(t, 2, traced.Load())
+	})
+}
+
+type traceKey struct{}
+
+// traceCounter is a redis.Hook that counts the commands whose context has a traceKey.
+type traceCounter struct {
+	hook
+	count *atomic.Int64
+}
+
+func (c traceCounter) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		if ctx.Value(traceKey{}) != nil {
+			c.count.Add(1)
+		}
+		return next(ctx, cmd)
+	}
 }
 
 func TestRunSkipsTheWorkAfterALoss(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 // ErrBusy means that the lock was not acquired, because it was held when Redis last replied.
 var ErrBusy = errors.New("lock busy")
 
-// ErrLost means that the lock may have been lost before its release.
+// ErrLost means that the lock was lost, or that Redis did not confirm its release.
 var ErrLost = errors.New("lock lost")
 
 var errLateReply = errors.New("the lease ran out before Redis replied")
@@ -178,8 +178,8 @@ func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string
 	return leaseCtx
 }
 
-// The algorithm ends here; its functions take a Redis key and a token. The rest is the calling
-// code, which takes a lock's name and is all that an application needs.
+// The algorithm ends here, and a learner can stop. Its functions take a Redis key and a token.
+// The rest is the calling code, which takes a lock's name and is all that an application needs.
 
 // Do waits for the named lock, runs work and releases the lock. Its ctx limits both the wait and
 // the work. If the lock is lost, it cancels the work's context and returns ErrLost.
@@ -202,7 +202,8 @@ func WaitForLock(ctx context.Context, nodes []redis.UniversalClient, name string
 	wasBusy := false
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		lease, err := TryLock(ctx, nodes, name, ttl)
-		if wasBusy && err != nil && errors.Is(err, ctx.Err()) { // The wait ended during a retry.
+		// A retry that the end of the wait cuts short is not an outage.
+		if wasBusy && ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 			return nil, fmt.Errorf("%w: %w", ErrBusy, err)
 		}
 		if !errors.Is(err, ErrBusy) {
@@ -219,6 +220,8 @@ func WaitForLock(ctx context.Context, nodes []redis.UniversalClient, name string
 
 // TryLock acquires the named lock and starts its watchdog, or returns ErrBusy. Its ctx limits only
 // the acquisition. Unlike Acquire, it takes a name and adds a prefix to get the key.
+//
+// Simultaneous callers can split the votes, and then all get ErrBusy although none has the lock.
 func TryLock(ctx context.Context, nodes []redis.UniversalClient, name string,
 	ttl time.Duration) (*Lease, error) {
 	key, token := "lock:"+name, rand.Text()
@@ -262,13 +265,13 @@ func (l *Lease) Run(ctx context.Context, work func(context.Context) error) (err 
 }
 
 // Context is for work that cannot use Run. It is cancelled by Unlock, or with the cause ErrLost
-// when the lock is lost, but not with the context that was passed to TryLock.
+// when the lock is lost. It ignores the caller's context, and therefore a shutdown.
 func (l *Lease) Context() context.Context {
 	return l.ctx
 }
 
 // Unlock releases the lock, even if ctx has been cancelled. It returns ErrLost if the lock may not
-// have been held until now, which includes a second call.
+// have been held until now, or has been released already.
 func (l *Lease) Unlock(ctx context.Context) error {
 	l.stop()
 	released, err := Release(context.WithoutCancel(ctx), l.nodes, l.key, l.token)

@@ -5,6 +5,7 @@ package failover_test
 import (
 	"context"
 	"io"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -85,6 +86,40 @@ func TestSecondUnlockLeavesTheNextHolderAlone(t *testing.T) {
 		assert.ErrorIs(t, first.Unlock(t.Context()), failover.ErrLost)
 		assert.NoError(t, next.Unlock(t.Context()))
 	})
+}
+
+// Hooks such as tracing need the values, even after the caller's context has been cancelled.
+func TestRenewalAndReleaseKeepTheContextValues(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		var traced atomic.Int64
+		nodes[0].AddHook(traceCounter{count: &traced})
+		ctx, cancel := context.WithCancel(context.WithValue(t.Context(), traceKey{}, "trace"))
+		lease, err := failover.TryLock(ctx, nodes, name, ttl)
+		require.NoError(t, err)
+		cancel()
+
+		traced.Store(0)
+		elapse(servers, ttl/3)
+		require.NoError(t, lease.Unlock(ctx))
+		assert.EqualValues(t, 2, traced.Load())
+	})
+}
+
+type traceKey struct{}
+
+// traceCounter is a redis.Hook that counts the commands whose context has a traceKey.
+type traceCounter struct {
+	hook
+	count *atomic.Int64
+}
+
+func (c traceCounter) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		if ctx.Value(traceKey{}) != nil {
+			c.count.Add(1)
+		}
+		return next(ctx, cmd)
+	}
 }
 
 func TestRunSkipsTheWorkAfterALoss(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 // ErrBusy means that the lock was not acquired, because it was held when Redis last replied.
 var ErrBusy = errors.New("lock busy")
 
-// ErrLost means that the lock may have been lost before its release.
+// ErrLost means that the lock was lost, or that Redis did not confirm its release.
 var ErrLost = errors.New("lock lost")
 
 var errLateReply = errors.New("the lease ran out before Redis replied")
@@ -97,6 +97,9 @@ if tonumber(redis.call('GET', counter)) > tonumber(fence) then return 0 end
 redis.call('SET', counter, fence)
 return 1`
 
+// maxFence is the limit of Lua's exact integers. Above it, two holders could get the same fence.
+const maxFence = 1<<53 - 1
+
 // A Grant is a successful acquisition.
 type Grant struct {
 	Fence    int64     // the fencing token, higher than that of every earlier holder
@@ -120,10 +123,10 @@ func Acquire(ctx context.Context, nodes []redis.UniversalClient, key, token stri
 	votes, err := broadcast(ctx, nodes, acquireScript, keys, token, ttl.Milliseconds())
 	if len(votes) >= quorum(nodes) {
 		grant.Fence = slices.Max(votes)
-		if grant.Fence < 1<<53 {
-			votes, err = broadcast(ctx, nodes, settleScript, keys, token, grant.Fence)
-		} else { // Lua would round it, and two holders could get the same fence.
+		if grant.Fence > maxFence {
 			err = fmt.Errorf("counter %s is too large: it must stay below 2^53", keys[1])
+		} else {
+			votes, err = broadcast(ctx, nodes, settleScript, keys, token, grant.Fence)
 		}
 	}
 	if err == nil && !time.Now().Before(grant.Deadline) {
@@ -209,8 +212,8 @@ func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string
 	return leaseCtx
 }
 
-// The algorithm ends here; its functions take a Redis key and a token. The rest is the calling
-// code, which takes a lock's name and is all that an application needs.
+// The algorithm ends here, and a learner can stop. Its functions take a Redis key and a token.
+// The rest is the calling code, which takes a lock's name and is all that an application needs.
 
 // Do waits for the named lock, runs work and releases the lock. Its ctx limits both the wait and
 // the work. If the lock is lost, it cancels the work's context and returns ErrLost.
@@ -234,7 +237,8 @@ func WaitForLock(ctx context.Context, nodes []redis.UniversalClient, name string
 	wasBusy := false
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		lease, err := TryLock(ctx, nodes, name, ttl)
-		if wasBusy && err != nil && errors.Is(err, ctx.Err()) { // The wait ended during a retry.
+		// A retry that the end of the wait cuts short is not an outage.
+		if wasBusy && ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 			return nil, fmt.Errorf("%w: %w", ErrBusy, err)
 		}
 		if !errors.Is(err, ErrBusy) {
@@ -251,6 +255,8 @@ func WaitForLock(ctx context.Context, nodes []redis.UniversalClient, name string
 
 // TryLock acquires the named lock and starts its watchdog, or returns ErrBusy. Its ctx limits only
 // the acquisition. Unlike Acquire, it takes a name and adds a prefix to get the key.
+//
+// Simultaneous callers can split the votes, and then all get ErrBusy although none has the lock.
 func TryLock(ctx context.Context, nodes []redis.UniversalClient, name string,
 	ttl time.Duration) (*Lease, error) {
 	key, token := "lock:"+name, rand.Text()
@@ -298,7 +304,7 @@ func (l *Lease) Run(ctx context.Context,
 }
 
 // Context is for work that cannot use Run. It is cancelled by Unlock, or with the cause ErrLost
-// when the lock is lost, but not with the context that was passed to TryLock.
+// when the lock is lost. It ignores the caller's context, and therefore a shutdown.
 func (l *Lease) Context() context.Context {
 	return l.ctx
 }
@@ -309,7 +315,7 @@ func (l *Lease) Fence() int64 {
 }
 
 // Unlock releases the lock, even if ctx has been cancelled. It returns ErrLost if the lock may not
-// have been held until now, which includes a second call.
+// have been held until now, or has been released already.
 func (l *Lease) Unlock(ctx context.Context) error {
 	l.stop()
 	released, err := Release(context.WithoutCancel(ctx), l.nodes, l.key, l.token)

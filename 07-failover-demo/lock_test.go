@@ -150,12 +150,22 @@ func (c silentDeadline) Err() error {
 
 func TestOutageDuringARetryIsNotABusyLock(t *testing.T) {
 	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
-		for _, server := range servers {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		for i, server := range servers {
 			require.NoError(t, server.Set(key, "A"))
-			time.AfterFunc(time.Second, func() { server.SetError("ERR out of order") })
+			var sent atomic.Bool
+			intercept(t, nodes[i], "-- acquire", func(send func() error) error {
+				if !sent.Swap(true) {
+					return send()
+				}
+				time.Sleep(time.Millisecond) // All nodes have been sent the retry.
+				cancel()
+				return io.EOF
+			})
 		}
-		err := failover.Do(t.Context(), nodes, name, ttl, mustNotRun(t))
-		assert.ErrorContains(t, err, "out of order")
+		err := failover.Do(ctx, nodes, name, ttl, mustNotRun(t))
+		assert.ErrorContains(t, err, "EOF")
 		assert.NotErrorIs(t, err, failover.ErrBusy)
 	})
 }
@@ -385,7 +395,9 @@ func TestCancelledContextAcquiresNothing(t *testing.T) {
 	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		assert.ErrorIs(t, failover.Do(ctx, nodes, name, ttl, mustNotRun(t)), context.Canceled)
+		err := failover.Do(ctx, nodes, name, ttl, mustNotRun(t))
+		assert.ErrorIs(t, err, context.Canceled)
+		assert.NotErrorIs(t, err, failover.ErrBusy, "no node has replied")
 		assert.Zero(t, countKeys(servers))
 	})
 }
