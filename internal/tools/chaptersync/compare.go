@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -71,7 +72,8 @@ func describeDifferences(files []filePair) (string, error) {
 		}
 		out.WriteString("\n" + f.heading())
 		for _, name := range slices.Sorted(maps.Keys(base.decls)) {
-			if text, ok := derived.decls[name]; ok && text != base.decls[name] {
+			text := cmp.Or(derived.decls[name], derived.decls[successors[name]])
+			if text != "" && text != base.decls[name] {
 				out.WriteString(f.declHeading(name))
 				out.WriteString(changedLines(base.decls[name], text))
 			}

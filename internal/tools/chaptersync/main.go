@@ -31,6 +31,10 @@ var twins = []filePair{
 	{base: "04-watchdog/fair", derived: "07-failover-demo/production", name: "slot.go"},
 }
 
+// successors are declarations that a later chapter rewrites under another name. They are compared,
+// but never copied.
+var successors = map[string]string{"retry": "WaitForLock"}
+
 func main() {
 	from := flag.String("from", "", "copy shared code from this `chapter`, such as 04 or fair")
 	accept := flag.Bool("accept", false, "record the remaining differences as intended")

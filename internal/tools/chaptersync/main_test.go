@@ -50,6 +50,12 @@ func TestSyncCoversEachLockGo(t *testing.T) {
 	assert.Contains(t, repotest.ReadFile(t, "05-reentrant/lock.go"), "time.Until(deadline)/2")
 }
 
+func TestSyncComparesRetryWithWaitForLock(t *testing.T) {
+	chdirToCopy(t)
+	edit(t, "03-safe-release/lock.go", " + mathrand.N(delay/2)", " + mathrand.N(delay)")
+	assert.ErrorContains(t, run("03", false), "mathrand.N(delay)")
+}
+
 func TestSyncReportsChangeThatItCannotCopy(t *testing.T) {
 	chdirToCopy(t)
 	edit(t, "05-reentrant/production/scripts.go", "depth > 1", "depth > 2")
