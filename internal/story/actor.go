@@ -157,6 +157,11 @@ func (a *Actor) Returned(key string, err error) {
 }
 
 func classify(chapter locks.Chapter, err error) (sim.Outcome, string) {
+	// A Lease joins ErrLost and the error of a failed release, whose outcome is unknown.
+	if joined, ok := err.(interface{ Unwrap() []error }); ok && chapter.IsSmall {
+		errs := joined.Unwrap()
+		err = errs[len(errs)-1]
+	}
 	switch {
 	case err == nil:
 		return sim.OK, "done"
