@@ -157,6 +157,17 @@ func checkTTL(time.Duration) error { return nil }
 `}, files)
 }
 
+func TestSkeletonLeavesOnlyTheAlgorithmToWrite(t *testing.T) {
+	for _, number := range []string{"04", "05", "06", "07"} {
+		files, err := load(t, number).skeleton()
+		require.NoError(t, err)
+		_, callingCode, found := strings.Cut(files[lockFile], divider)
+		require.True(t, found, number)
+		assert.Contains(t, callingCode, "func Do(")
+		assert.NotContains(t, callingCode, "not implemented")
+	}
+}
+
 func TestSkeletonsCompile(t *testing.T) {
 	scratch := scratchRepo(t)
 	for _, ch := range repotest.Real(t).Chapters {

@@ -86,17 +86,27 @@ func (e *Exercise) skeleton() (gosource.Files, error) {
 	return files, nil
 }
 
-// blank applies the outline to one file. It also drops the comments that belong to no declaration,
-// such as the package comment, because they explain the solution.
+// divider starts the comment that separates the algorithm from the calling code.
+const divider = "The algorithm ends here"
+
+// blank applies the outline to one file. Except for the divider, it drops the comments that belong
+// to no declaration, such as the package comment, because they explain the solution.
 func (e *Exercise) blank(text string) (string, error) {
-	file, err := parser.ParseFile(token.NewFileSet(), "", text, parser.ParseComments)
+	fset := token.NewFileSet()
+	file, err := parser.ParseFile(fset, "", text, parser.ParseComments)
 	if err != nil {
 		return "", err
 	}
 	source := func(from, to token.Pos) string { return text[from-file.FileStart : to-file.FileStart] }
 
 	parts := []string{fmt.Sprintf(skeletonHeader, e.number, file.Name)}
+	comments := ast.NewCommentMap(fset, file, file.Comments)
 	for _, decl := range file.Decls {
+		for _, comment := range comments[decl] {
+			if strings.HasPrefix(comment.Text(), divider) {
+				parts = append(parts, source(comment.Pos(), comment.End()))
+			}
+		}
 		name, start := nameAndStart(decl)
 		if slices.Contains(e.outline.omitted, name) {
 			continue
