@@ -40,7 +40,7 @@ type implementation struct {
 type lockClient struct {
 	tryDo doFunc      // for a lock that is expected to be free
 	do    doFunc      // waits for the lock
-	lock  acquireFunc // waits, and returns with the lock held; a lock.go has no such call
+	lock  acquireFunc // waits, and returns with the lock held; not set for a lock.go
 }
 
 type (

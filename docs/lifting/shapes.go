@@ -67,8 +67,11 @@ func withMutex(ctx context.Context, m mutex, work func(context.Context) error) (
 
 func lead(ctx context.Context, rdb *redis.Client, work func(context.Context) error) {
 	for ctx.Err() == nil {
-		if err := lock.Do(ctx, rdb, "leader", 30*time.Second, work); err != nil {
-			slog.Warn("not the leader", "error", err) // ErrLost, an outage or the work's error
+		err := lock.Do(ctx, rdb, "leader", 30*time.Second, work)
+		if errors.Is(err, lock.ErrLost) {
+			slog.Error("leadership lost", "error", err)
+		} else if err != nil && ctx.Err() == nil {
+			slog.Warn("not the leader", "error", err) // Redis or the work failed.
 		}
 		select {
 		case <-ctx.Done():
@@ -78,6 +81,6 @@ func lead(ctx context.Context, rdb *redis.Client, work func(context.Context) err
 }
 
 func oncePerHour(ctx context.Context, rdb *redis.Client) (bool, error) {
-	_, first, err := lock.Acquire(ctx, rdb, "lock:reminder", rand.Text(), time.Hour)
+	_, first, err := lock.Acquire(ctx, rdb, "reminder:sent", rand.Text(), time.Hour)
 	return first, err
 }

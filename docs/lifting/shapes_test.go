@@ -152,7 +152,7 @@ func TestLeaderStepsDownAndReportsTheLoss(t *testing.T) {
 		assert.Equal(w, []string{"A leads", "A stops", "B leads", "B stops"}, order)
 		assert.Empty(w, node.Value("lock:leader"))
 	})
-	assert.Contains(t, logged.String(), lock.ErrLost.Error())
+	assert.Equal(t, 1, strings.Count(logged.String(), "ERROR leadership lost"), logged.String())
 }
 
 func TestMarkerExpiresByItself(t *testing.T) {
