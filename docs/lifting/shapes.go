@@ -71,7 +71,7 @@ func lead(ctx context.Context, rdb *redis.Client, work func(context.Context) err
 		if errors.Is(err, lock.ErrLost) {
 			slog.Error("leadership lost", "error", err)
 		} else if err != nil && ctx.Err() == nil {
-			slog.Warn("not the leader", "error", err) // Redis or the work failed.
+			slog.Warn("Redis or the leader's work failed", "error", err)
 		}
 		select {
 		case <-ctx.Done():
