@@ -4,6 +4,7 @@
 package production
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
 	"time"
@@ -13,7 +14,8 @@ import (
 
 // make lift copies the bodies of these functions, so each must stand alone and must not return.
 
-// ConfigureSentinel makes a client leave a Sentinel that hangs. Set TLSConfig first.
+// ConfigureSentinel makes a client leave a Sentinel that hangs.
+// Pass opts itself to NewFailoverClient: a copy's TLSConfig would have no effect.
 func ConfigureSentinel(opts *redis.FailoverOptions) {
 	// Moving to another Sentinel takes up to three timeouts, which must fit into DialTimeout.
 	const timeout = 2 * time.Second
@@ -21,10 +23,18 @@ func ConfigureSentinel(opts *redis.FailoverOptions) {
 	opts.ReadTimeout = timeout
 	opts.MaxRetries = -1 // none
 	opts.DialerRetries = 1
-	dialer := &net.Dialer{Timeout: timeout}
-	opts.Dialer = dialer.DialContext
-	if opts.TLSConfig != nil {
-		opts.Dialer = (&tls.Dialer{NetDialer: dialer, Config: opts.TLSConfig}).DialContext
+
+	dial := opts.Dialer // keep it, because it may add TLS itself
+	if dial == nil {
+		dial = new(net.Dialer).DialContext
+	}
+	opts.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		if opts.TLSConfig != nil { // checked only now, because it may be set last
+			return (&tls.Dialer{Config: opts.TLSConfig}).DialContext(ctx, network, addr)
+		}
+		return dial(ctx, network, addr)
 	}
 }
 
