@@ -90,9 +90,15 @@ func TestPatienceCountsFromFirstFailure(t *testing.T) {
 func TestInterruptedAttemptKeepsOutageCause(t *testing.T) {
 	var state waitState
 	state.record(retryableError{io.EOF}, time.Now())
-	state.record(retryableError{context.DeadlineExceeded}, time.Now())
-	assert.ErrorIs(t, state.err(), io.EOF)
-	assert.ErrorIs(t, state.err(), context.DeadlineExceeded)
+	err := state.finalErr(retryableError{context.DeadlineExceeded})
+	assert.ErrorIs(t, err, io.EOF)
+	assert.ErrorIs(t, err, context.DeadlineExceeded)
+}
+
+func TestBusyReplyAtTheDeadlineEndsAnOutage(t *testing.T) {
+	var state waitState
+	state.record(retryableError{io.EOF}, time.Now())
+	assert.Equal(t, heldError{}, state.finalErr(heldError{}))
 }
 
 // busyThenSilent replies once that the lock is busy, and then lets every command time out.

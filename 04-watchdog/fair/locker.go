@@ -45,8 +45,8 @@ func (l *Locker) TryLock(ctx context.Context, name string, ttl time.Duration) (*
 }
 
 // Lock acquires the named lock, waiting in a FIFO queue until ctx is done. The TTL starts when
-// the lock is acquired. If ctx is done while another client holds the lock, the error matches both
-// [ErrNotAcquired] and the context's error.
+// the lock is acquired. If ctx is done first, the error matches the context's error, and also
+// [ErrNotAcquired] if the last completed attempt found the lock busy.
 //
 // Lock also retries during a Redis outage, for as long as [WithPatience] allows.
 // [WithMaxWait] limits the whole wait.
@@ -71,12 +71,15 @@ func (l *Locker) Lock(ctx context.Context, name string, ttl time.Duration) (*Loc
 		if err == nil {
 			return lock, nil
 		}
+		if contextErr(ctx) != nil {
+			return nil, withContextError(ctx, state.finalErr(err))
+		}
 		state.record(err, started)
-		if contextErr(ctx) == nil && !state.shouldRetry(time.Now()) {
+		if !state.shouldRetry(time.Now()) {
 			return nil, err
 		}
 		if w.wait(ctx, backoff, time.Until(state.limit)) != nil {
-			return nil, withContextError(ctx, state.err())
+			return nil, withContextError(ctx, err)
 		}
 	}
 }

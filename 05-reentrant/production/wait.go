@@ -1,9 +1,7 @@
 package reentrant
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -14,8 +12,6 @@ type waitState struct {
 	patience    time.Duration
 	limit       time.Time // no attempt follows one that ends at or after this time
 	lastErr     error
-	earlierErr  error     // of the attempt before, if that one failed because of an outage
-	contended   bool      // some attempt found the lock held
 	outageStart time.Time // when the current run of Redis failures began; zero if there is none
 }
 
@@ -25,15 +21,9 @@ func (o *options) newWaitState() *waitState {
 
 // record notes the error of an attempt that began at the given time.
 func (s *waitState) record(err error, started time.Time) {
-	s.earlierErr = nil
-	if s.inOutage() {
-		s.earlierErr = s.lastErr
-	}
 	s.lastErr = err
-
 	switch {
 	case errors.Is(err, ErrNotAcquired):
-		s.contended = true
 		s.outageStart = time.Time{}
 	case errors.Is(err, redis.ErrPoolTimeout):
 		s.outageStart = time.Time{} // the client is busy, which says nothing about Redis
@@ -57,15 +47,12 @@ func (s *waitState) shouldRetry(now time.Time) bool {
 	return isRetryable(s.lastErr) && now.Sub(s.outageStart) < s.patience
 }
 
-// err returns the reason for giving up. An attempt that the caller's context has interrupted
-// explains little, so the error also reports earlier contention or an ongoing outage.
-func (s *waitState) err() error {
-	err := s.lastErr
-	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
-		err = joinErrors(s.earlierErr, err)
+// finalErr returns the reason for giving up, given the error of an attempt that ended with the
+// caller's context. An interrupted attempt explains little, so the one before it decides whether
+// the lock was busy or Redis was failing.
+func (s *waitState) finalErr(err error) error {
+	if errors.Is(err, ErrNotAcquired) {
+		return err // it was not interrupted
 	}
-	if s.contended && !errors.Is(err, ErrNotAcquired) {
-		return fmt.Errorf("%w: %w", ErrNotAcquired, err)
-	}
-	return err
+	return joinErrors(s.lastErr, err)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/resp"
 )
 
@@ -116,6 +117,42 @@ var waitCases = []testCase{
 			_, err := wait()
 			assertOtherError(t, err)
 			t.server.Recover()
+		},
+	},
+	{
+		name: "A4_outage_after_contention_is_not_busy",
+		description: "The lock is busy, and then Redis fails until the deadline. Once an attempt " +
+			"has failed by itself, Lock reports the outage, wherever the deadline falls.",
+		since: "03",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			t.setForeignKey(redisKey, noTTL)
+			a := t.newClient("A").withOptions(locks.Options{Patience: time.Minute})
+			const step = 170 * time.Millisecond
+			for timeout := 3100 * time.Millisecond; timeout < 5*time.Second; timeout += step {
+				wait := a.startWaiting(t.timeout(timeout))
+				t.server.FailCommands(replyLoading)
+				_, err := wait()
+				assertErrorIsOnly(t, err, context.DeadlineExceeded)
+				assert.ErrorContains(t, err, replyLoading)
+				t.server.Recover()
+			}
+		},
+	},
+	{
+		name: "A4_contention_after_an_outage_is_busy",
+		description: "Redis recovers during the wait, and the lock is busy. The error does not " +
+			"mention the outage.",
+		since: "03",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			t.setForeignKey(redisKey, noTTL)
+			a := t.newClient("A")
+			t.server.FailCommands(replyLoading)
+			time.AfterFunc(3*time.Second, t.server.Recover)
+			_, err := a.Lock(t.timeout(5*time.Second), key, ttl)
+			assertErrorIsOnly(t, err, t.ErrNotAcquired, context.DeadlineExceeded)
+			assert.NotContains(t, err.Error(), replyLoading)
 		},
 	},
 	{
