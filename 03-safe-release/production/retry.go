@@ -6,6 +6,8 @@ import (
 	"errors"
 	"net"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -86,6 +88,8 @@ func classify(err error) errorClass {
 	switch {
 	case redis.IsReadOnlyError(err): // the server has become a replica
 		return errorClass{retryable: true, staleConn: true}
+	case isProxyReply(err): // the proxy may have forwarded the command
+		return errorClass{retryable: true, mayHaveRun: true}
 	case errors.As(err, new(redis.Error)):
 		return errorClass{retryable: isTransientReply(err)}
 	case errors.Is(err, redis.ErrClosed), errors.As(err, new(*tls.CertificateVerificationError)):
@@ -125,6 +129,17 @@ func isTransientReply(err error) bool {
 		}
 	}
 	return false
+}
+
+// isProxyReply reports whether err is an error reply that Redis did not send, such as Envoy's
+// "upstream failure". Redis begins each of its own with a code in capital letters.
+func isProxyReply(err error) bool {
+	var reply redis.Error
+	if !errors.As(err, &reply) {
+		return false
+	}
+	first, _ := utf8.DecodeRuneInString(reply.Error())
+	return !unicode.IsUpper(first)
 }
 
 // isConnectError reports whether go-redis got no connection, and therefore sent nothing.

@@ -3,6 +3,7 @@ package saferelease
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -25,7 +26,7 @@ func TestClassify(t *testing.T) {
 		permanent = errorClass{}
 		notRun    = errorClass{retryable: true}
 		demoted   = errorClass{retryable: true, staleConn: true}
-		timedOut  = errorClass{retryable: true, mayHaveRun: true}
+		noReply   = errorClass{retryable: true, mayHaveRun: true}
 		broken    = errorClass{retryable: true, mayHaveRun: true, staleConn: true}
 	)
 	const idleConns = 10
@@ -41,8 +42,12 @@ func TestClassify(t *testing.T) {
 		{redis.ErrPoolTimeout, notRun, 0},
 		{&net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded}, notRun, 0},
 		{replyError("READONLY You can't write"), demoted, idleConns + 1},
-		{&net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}, timedOut, 3},
-		{context.DeadlineExceeded, timedOut, 3},
+		{&net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}, noReply, 3},
+		{context.DeadlineExceeded, noReply, 3},
+		{replyError("upstream failure"), noReply, 3},
+		{replyError(""), noReply, 3},
+		{fmt.Errorf("hook: %w", replyError("ERR unknown command")), permanent, 0},
+		{fmt.Errorf("EVAL: %w", replyError("no upstream host")), noReply, 3},
 		{io.EOF, broken, idleConns + 1},
 		{errors.New("an error from a hook"), broken, idleConns + 1},
 	}

@@ -3,6 +3,7 @@ package contract
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,6 +22,12 @@ const (
 		"You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
 	replyOOM       = "OOM command not allowed when used memory > 'maxmemory'."
 	replyPermanent = "ERR something else"
+)
+
+// Error replies from a proxy, in Envoy's words.
+const (
+	replyNoUpstream      = "no upstream host" // it has not forwarded the command
+	replyUpstreamFailure = "upstream failure" // it has, but got no reply
 )
 
 // errorReply is a [redis.Error], for hooks that reply in place of Redis.
@@ -61,6 +68,23 @@ func (c *client) loseAllReplies(m resp.Match) (restore func()) {
 	var restored atomic.Bool
 	c.LoseReply(func(args []string) bool { return !restored.Load() && m(args) }, always)
 	return func() { restored.Store(true) }
+}
+
+// failUpstream lets Redis execute the next n matching commands, and replaces their replies with a
+// proxy's error.
+func (c *client) failUpstream(m resp.Match, n int32) {
+	var failed atomic.Int32
+	c.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+		var args []string
+		for _, arg := range cmd.Args() {
+			args = append(args, fmt.Sprint(arg))
+		}
+		err := next(ctx, cmd)
+		if m(args) && failed.Add(1) <= n {
+			return errorReply(replyUpstreamFailure)
+		}
+		return err
+	})
 }
 
 // delayNext runs f and holds its first matching command in the network for d of virtual time.

@@ -37,6 +37,7 @@ var outageCases = []testCase{
 				"MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.",
 				"NOREPLICAS Not enough good replicas to write.",
 				"ERR max number of clients reached",
+				replyNoUpstream,
 			} {
 				assertSurvives(t, a.retryingMethods(), func() {
 					t.server.FailCommands(reply)
@@ -203,6 +204,32 @@ var outageCases = []testCase{
 			})
 			_, err := a.TryLock(ctx, key, ttl)
 			assert.ErrorIs(t, err, errInjected)
+		},
+	},
+	{
+		name: "C11_proxy_error_is_retried",
+		description: "A proxy reports a failure although Redis has executed the command. The " +
+			"acquire's retry finds its own key, and the release's is unconfirmed, not a loss.",
+		since: "03",
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			a.failUpstream(resp.Acquires, 1)
+			a.failUpstream(resp.Releases, 1)
+			assertUnconfirmed(t, a.mustAcquire(key))
+		},
+	},
+	{
+		name: "C11_proxy_error_is_rolled_back",
+		description: "If the proxy keeps failing, the error warns that the acquire may have run, " +
+			"and its key is removed.",
+		since: "03",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			a.failUpstream(resp.Acquires, always)
+			_, err := a.TryLock(ctx, key, ttl)
+			assertRedisError(t, err, replyUpstreamFailure)
+			assert.Regexp(t, orphanWarning, err)
 		},
 	},
 	{
