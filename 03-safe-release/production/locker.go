@@ -119,7 +119,7 @@ func (l *Locker) attempt(
 		err = parseAcquireReply(reply)
 	}
 	if isUnknownOutcome(err) {
-		go lock.rollback(ctx)
+		go lock.rollback(ctx, req.sentAt)
 	}
 	if err != nil {
 		return nil, acquireError(ctx, name, ttl, err)

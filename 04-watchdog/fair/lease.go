@@ -95,7 +95,7 @@ func (l *lease) acceptGrant(reply any, granted validity) error {
 // every client until it expires. It is the last use of the lease.
 func (l *lease) rollback(ctx context.Context, acquireReq *request) {
 	acquireReq.inFlight.Wait() // the release must not overtake the acquire
-	l.rollbacks.run(ctx, l.releaseAndWait)
+	l.rollbacks.run(ctx, acquireReq.sentAt, l.releaseAndWait)
 }
 
 // releaseAndWait is like release, but also waits for any abandoned send to give up its connection.

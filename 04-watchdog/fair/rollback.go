@@ -2,7 +2,7 @@ package fair
 
 import (
 	"context"
-	"sync/atomic"
+	"sync"
 	"time"
 )
 
@@ -10,24 +10,30 @@ const (
 	// rollbackTimeout is how long an outage may last for a rollback still to succeed.
 	rollbackTimeout = 20 * time.Second
 
-	// maxQueuedRollbacks bounds the goroutines that an outage can accumulate in one queue.
+	// maxQueuedRollbacks is the length of a full queue. It bounds the goroutines of an outage.
 	maxQueuedRollbacks = 1000
 )
 
 // A rollbackQueue retries the rollbacks that have failed because of an outage. They take turns, so
 // that they occupy one connection however many there are.
 type rollbackQueue struct {
-	length atomic.Int32
-	turn   chan struct{}
+	turn chan struct{}
+
+	mu     sync.Mutex
+	length int
+	newest time.Time // the start of the latest acquire whose rollback has joined
 }
 
 func newRollbackQueue() *rollbackQueue {
 	return &rollbackQueue{turn: make(chan struct{}, 1)}
 }
 
-// run calls release, and again in its turn if that fails with a retryable error. It uses only the
-// values of ctx. Errors are ignored, because the TTL is the fallback.
-func (q *rollbackQueue) run(ctx context.Context, release func(context.Context) error) {
+// run rolls back an acquire that began at the given time. It calls release, and again in its turn
+// if that fails with a retryable error. It uses only the values of ctx. Errors are ignored, because
+// the TTL is the fallback.
+func (q *rollbackQueue) run(
+	ctx context.Context, began time.Time, release func(context.Context) error,
+) {
 	ctx = context.WithoutCancel(ctx)
 	firstCtx, cancel := context.WithTimeout(ctx, unlockTimeout)
 	defer cancel()
@@ -35,11 +41,10 @@ func (q *rollbackQueue) run(ctx context.Context, release func(context.Context) e
 		return
 	}
 
-	length := q.length.Add(1)
-	defer q.length.Add(-1)
-	if length > maxQueuedRollbacks {
-		return // the earliest attempts are the likeliest to have reached Redis
+	if !q.join(began) {
+		return
 	}
+	defer q.leave()
 	ctx, cancel = context.WithTimeout(ctx, rollbackTimeout)
 	defer cancel()
 	select {
@@ -48,4 +53,28 @@ func (q *rollbackQueue) run(ctx context.Context, release func(context.Context) e
 		_ = release(ctx)
 	case <-ctx.Done():
 	}
+}
+
+// join reports whether the queue accepts the rollback of an acquire that began at the given time.
+//
+// A full queue still accepts one that is older than its newest. When Redis stalls, the earliest
+// acquires reach it and wait for a reply, so their rollbacks arrive after those of the many that
+// time out without a connection.
+func (q *rollbackQueue) join(began time.Time) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.length >= maxQueuedRollbacks && !began.Before(q.newest) {
+		return false
+	}
+	q.length++
+	if began.After(q.newest) {
+		q.newest = began
+	}
+	return true
+}
+
+func (q *rollbackQueue) leave() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.length--
 }

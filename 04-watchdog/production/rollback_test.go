@@ -2,12 +2,14 @@ package watchdog
 
 import (
 	"context"
+	"io"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // While Redis hangs, rollbacks occupy one connection and a bounded number of goroutines.
@@ -21,11 +23,12 @@ func TestRollbackQueueIsBounded(t *testing.T) {
 			return retryableError{ctx.Err()}
 		}
 		q := newRollbackQueue()
+		began := time.Now()
 		for range 2 * maxQueuedRollbacks {
 			running.Add(1)
 			go func() {
 				defer running.Add(-1)
-				q.run(t.Context(), hang)
+				q.run(t.Context(), began, hang)
 			}()
 		}
 
@@ -34,5 +37,32 @@ func TestRollbackQueueIsBounded(t *testing.T) {
 		assert.EqualValues(t, maxQueuedRollbacks, running.Load())
 		time.Sleep(rollbackTimeout)
 		assert.Zero(t, running.Load())
+	})
+}
+
+func TestFullRollbackQueueAcceptsOnlyOlderAcquires(t *testing.T) {
+	at := func(second int64) time.Time { return time.Unix(second, 0) }
+	q := newRollbackQueue()
+	for range maxQueuedRollbacks {
+		require.True(t, q.join(at(10)))
+	}
+	assert.False(t, q.join(at(11)))
+	assert.False(t, q.join(at(10)), "a rejected acquire has become the newest")
+	assert.True(t, q.join(at(1)))
+	assert.True(t, q.join(at(2)), "an older acquire has become the newest")
+}
+
+// Each rollback passes on its turn and its place, so the queue works for more than one outage.
+func TestRollbackQueueIsReusable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newRollbackQueue()
+		for i := range maxQueuedRollbacks + 1 {
+			calls := 0
+			q.run(t.Context(), time.Now(), func(context.Context) error {
+				calls++
+				return retryableError{io.EOF}
+			})
+			require.Equal(t, 2, calls, "rollback %d", i+1)
+		}
 	})
 }

@@ -106,7 +106,7 @@ func (l *lease) acceptGrant(reply any, granted validity) error {
 // every client until it expires. It is the last use of the lease.
 func (l *lease) rollback(ctx context.Context, acquireReq *request) {
 	acquireReq.inFlight.Wait() // the release must not overtake the acquire
-	l.rollbacks.run(ctx, l.releaseAndWait)
+	l.rollbacks.run(ctx, acquireReq.sentAt, l.releaseAndWait)
 	l.owner.addOrphan(l) // a delayed acquire can still add the token to the list
 }
 

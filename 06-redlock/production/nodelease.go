@@ -115,7 +115,7 @@ func (n *nodeLease) release(ctx context.Context, deadline time.Time) error {
 // retries are not a pending release, so that later acquires do not wait for them.
 func (n *nodeLease) rollback(ctx context.Context) {
 	if isRetryable(n.release(ctx, time.Now().Add(unlockTimeout))) {
-		go n.lease.rollbacks.run(ctx, n.lease.releaseAndWait)
+		go n.lease.rollbacks.run(ctx, n.lease.valid.start, n.lease.releaseAndWait)
 	}
 }
 

@@ -65,6 +65,8 @@ func usesQuorum(ch locks.Chapter) bool { return ch.Nodes > 1 }
 // exponential backoff.
 func usesQueue(ch locks.Chapter) bool { return ch.HasQueue }
 
+func tooSlowForRaceDetector(locks.Chapter) bool { return sim.RaceDetector }
+
 func (c testCase) appliesTo(ch locks.Chapter) bool {
 	if c.skip != nil && c.skip(ch) {
 		return false
