@@ -15,23 +15,34 @@ import (
 // resendsAfterLostReply is how often a request that got no reply is resent without backoff.
 const resendsAfterLostReply = 3
 
-// doWithRetry sends the request, retrying with backoff until it succeeds, fails permanently or ctx
-// is done.
-func (r *request) doWithRetry(ctx context.Context, b *backoff) (any, error) {
-	var lastErr error
+// retryWithBackoff calls attempt until it succeeds, fails permanently or ctx is done.
+func retryWithBackoff(ctx context.Context, b *backoff, attempt func(context.Context) error) error {
+	var cause error
 	for {
-		reply, err := r.doWithResend(ctx)
+		err := attempt(ctx)
 		if !isRetryable(err) {
-			return reply, err
+			return err
 		}
 		// An earlier error, such as "connection refused", explains more than the final timeout.
-		if lastErr == nil || contextErr(ctx) == nil {
-			lastErr = err
+		if cause == nil || contextErr(ctx) == nil {
+			cause = err
+		} else if isUnknownOutcome(err) {
+			cause = unknownOutcomeError{cause}
 		}
 		if sleep(ctx, b.next()) != nil {
-			return nil, r.markOutcome(lastErr)
+			return cause
 		}
 	}
+}
+
+// doWithRetry sends the request, retrying with backoff.
+func (r *request) doWithRetry(ctx context.Context, b *backoff) (any, error) {
+	var reply any
+	err := retryWithBackoff(ctx, b, func(ctx context.Context) (err error) {
+		reply, err = r.doWithResend(ctx)
+		return err
+	})
+	return reply, err
 }
 
 // doWithResend sends the request without backoff. It resends only if the connection was at fault:

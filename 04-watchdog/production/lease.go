@@ -14,7 +14,7 @@ var errLateReply = unknownOutcomeError{
 }
 
 // A lease manages one acquisition's key on one Redis and tracks its validity.
-// It is not safe for concurrent use.
+// Only releases may run concurrently, and only with each other.
 type lease struct {
 	rdb       redis.UniversalClient
 	rollbacks *rollbackQueue
@@ -29,9 +29,10 @@ type lease struct {
 	// still be executed at any time, overwriting a longer TTL that Redis has confirmed since.
 	maxTrustedTTL time.Duration
 
-	releaseReq     *request // reused, so that it remembers an unknown outcome
-	releaseSettled bool     // Redis has replied to the release
-	releaseErr     error    // the result, once settled
+	releaseSem     chan struct{} // guards the next three fields; unlike a mutex, waiting can time out
+	releaseReq     *request      // reused, so that it remembers an unknown outcome
+	releaseSettled bool          // Redis has replied to the release
+	releaseErr     error         // the result, once settled
 }
 
 func newLease(
@@ -44,6 +45,7 @@ func newLease(
 		key:           key,
 		token:         token,
 		maxTrustedTTL: unlimited,
+		releaseSem:    make(chan struct{}, 1),
 		releaseReq:    newRequest(rdb, releaseScript, []string{key}, token),
 	}
 }
@@ -130,19 +132,4 @@ func (l *lease) renew(ctx context.Context, ttl time.Duration) error {
 		l.setValidity(validity{start: time.Now(), lossErr: err})
 	}
 	return err
-}
-
-// release deletes the key if it still holds the token. Once Redis has replied, later calls return
-// the same result without sending anything.
-func (l *lease) release(ctx context.Context) error {
-	if l.releaseSettled {
-		return l.releaseErr
-	}
-	reply, err := l.releaseReq.doWithRetry(ctx, l.opts.newBackoff())
-	if err != nil {
-		return err
-	}
-	l.releaseErr = parseReleaseReply(reply, l.releaseReq.mayHaveRun, l.valid.deadline())
-	l.releaseSettled = isReleaseSettled(l.releaseErr)
-	return l.releaseErr
 }

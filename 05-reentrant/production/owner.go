@@ -86,7 +86,6 @@ func (o *owner) orphanedSiblings(l *lease) []*lease {
 }
 
 // releaseWithOrphans sends the release for the lease's token and those of its orphaned siblings.
-// If that fails, the lease becomes an orphan itself.
 func (l *lease) releaseWithOrphans(ctx context.Context) (any, error) {
 	orphans := l.owner.orphanedSiblings(l)
 	tokens := []any{l.token}
@@ -97,10 +96,7 @@ func (l *lease) releaseWithOrphans(ctx context.Context) (any, error) {
 	}
 
 	l.releaseReq.args = tokens
-	reply, err := l.releaseReq.doWithRetry(ctx, l.opts.newBackoff())
-	if err != nil {
-		l.owner.addOrphan(l)
-	}
+	reply, err := l.releaseReq.doWithResend(ctx)
 	removed, _ := reply.([]any)
 	for _, orphan := range orphans {
 		if slices.Contains(removed, any(orphan.token)) {

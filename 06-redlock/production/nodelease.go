@@ -26,6 +26,8 @@ type nodeLease struct {
 	// acquireErr is the result of acquire. After a failure the node never counts toward the quorum,
 	// even if it has the key, because the lease's rollback can delete that key at any time.
 	acquireErr error
+
+	releaseBegun bool
 }
 
 func newNodeLease(untilRelease context.Context, node *node, lease *lease) *nodeLease {
@@ -102,10 +104,11 @@ func (n *nodeLease) release(ctx context.Context, deadline time.Time) error {
 	if n.acquireErr != nil {
 		return errNotGranted
 	}
-	if neverSent := n.lease.releaseReq.sentAt.IsZero(); neverSent {
+	if !n.releaseBegun {
 		// A slow acquire may have used up the caller's time, but the key must still go.
 		deadline = time.Now().Add(unlockTimeout)
 	}
+	n.releaseBegun = true
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
 	defer cancel()
 	return n.lease.release(ctx)

@@ -9,11 +9,12 @@ import (
 // A quorumLease consists of a lease on each node, all with the same token. An operation succeeds
 // as soon as a majority has; the other nodes finish in the background.
 //
-// Its operations must not be called concurrently.
+// Only releases may run concurrently, and only with each other.
 type quorumLease struct {
 	opts          *options
 	nodeLeases    []*nodeLease
 	cancelPending context.CancelFunc // cancels the nodes' untilRelease context
+	releaseMu     sync.Mutex         // serializes broadcastRelease
 
 	mu         sync.Mutex     // guards the fields below, which the nodes' goroutines update
 	validities []validity     // by node
@@ -94,6 +95,8 @@ func (q *quorumLease) release(ctx context.Context) error {
 
 // broadcastRelease cancels any renewals in progress and starts the release on all nodes.
 func (q *quorumLease) broadcastRelease(release func(*nodeLease) error) *round {
+	q.releaseMu.Lock()
+	defer q.releaseMu.Unlock()
 	q.cancelPending()
 	round := q.broadcast(release)
 	for i, n := range q.nodeLeases {

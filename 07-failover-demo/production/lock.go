@@ -18,14 +18,13 @@ type Lock struct {
 	locker *Locker
 	name   string
 	token  string
-	lease  *quorumLease // used by renewLoop until renewDone is closed, then under unlockSem
+	lease  *quorumLease // used by renewLoop until renewDone is closed, then by Unlock
 	ctx    *leaseContext
 
 	extensions chan extension // from Extend to renewLoop
 	renewDone  chan struct{}  // closed when renewLoop has returned
 
-	unlockSem chan struct{} // serializes releases; unlike a mutex, waiting can time out
-	reported  atomic.Bool   // an Unlock call has returned a definite result
+	reported atomic.Bool // an Unlock call has returned a definite result
 }
 
 func newLock(l *Locker, name, token string, lease *quorumLease) *Lock {
@@ -36,7 +35,6 @@ func newLock(l *Locker, name, token string, lease *quorumLease) *Lock {
 		lease:      lease,
 		extensions: make(chan extension),
 		renewDone:  make(chan struct{}),
-		unlockSem:  make(chan struct{}, 1),
 	}
 }
 
@@ -137,13 +135,6 @@ func (lock *Lock) awaitRelease(ctx context.Context) error {
 func (lock *Lock) release(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlockTimeout)
 	defer cancel()
-
-	select {
-	case lock.unlockSem <- struct{}{}:
-		defer func() { <-lock.unlockSem }()
-	case <-ctx.Done():
-		return unknownOutcomeError{ctx.Err()}
-	}
 	return lock.lease.release(ctx)
 }
 

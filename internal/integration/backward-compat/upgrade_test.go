@@ -123,7 +123,7 @@ func TestLiftedCopiesUpdateCleanly(t *testing.T) {
 			after := inspectCopy(t, dest)
 			assert.NotEqual(t, before.header, after.header, "the copy was not updated")
 			assert.Equal(t, before.packageName, after.packageName)
-			assert.ElementsMatch(t, append(before.files, "rollback.go"), after.files,
+			assert.ElementsMatch(t, append(before.files, "release.go", "rollback.go"), after.files,
 				"a file was added, removed or backed up")
 			run(t, dest, repo.CleanEnv(), "go", "vet", "./...") // also compiles the tests
 		})
