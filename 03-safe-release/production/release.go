@@ -5,13 +5,43 @@ import (
 	"time"
 )
 
-// release deletes the key if it still holds the token, retrying until ctx is done.
+// backgroundDelay lets a failed Unlock return, and perhaps be repeated, before the retries begin.
+const backgroundDelay = 10 * time.Millisecond
+
+// release deletes the key if it still holds the token. If it has not succeeded when ctx is done, it
+// continues in the background, because the key would block every client until it expires.
 func (lock *Lock) release(ctx context.Context) error {
+	err := lock.releaseWithRetry(ctx)
+	if isRetryable(err) && lock.inBackground.CompareAndSwap(false, true) {
+		go lock.releaseInBackground(ctx)
+	}
+	return err
+}
+
+// releaseInBackground retries a failed release. It uses only the values of ctx, and leaves the
+// result for the next call of release.
+func (lock *Lock) releaseInBackground(ctx context.Context) {
+	defer lock.inBackground.Store(false)
+	defer func() { _ = recover() }() // a panicking client hook must not crash the process here
+	time.Sleep(backgroundDelay)
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	_ = retryWithBackoff(ctx, lock.locker.opts.newBackoff(), func(ctx context.Context) error {
+		// Give up on a silent connection as soon as Unlock does.
+		ctx, cancel := context.WithTimeout(ctx, unlockTimeout)
+		defer cancel()
+		return lock.tryRelease(ctx)
+	})
+}
+
+// releaseWithRetry tries to release until ctx is done.
+func (lock *Lock) releaseWithRetry(ctx context.Context) error {
 	return retryWithBackoff(ctx, lock.locker.opts.newBackoff(), lock.tryRelease)
 }
 
-// tryRelease is one attempt of release. Once Redis has replied, later calls return the same result
-// without sending anything.
+// tryRelease makes one attempt to release. Once Redis has replied, later calls return the same
+// result without sending anything.
 func (lock *Lock) tryRelease(ctx context.Context) error {
 	select {
 	case lock.releaseSem <- struct{}{}:
@@ -35,5 +65,5 @@ func (lock *Lock) tryRelease(ctx context.Context) error {
 // every client until it expires. It runs in its own goroutine.
 func (lock *Lock) rollback(ctx context.Context, sentAt time.Time) {
 	defer func() { _ = recover() }() // a panicking client hook must not crash the process here
-	lock.locker.rollbacks.run(ctx, sentAt, lock.release)
+	lock.locker.rollbacks.run(ctx, sentAt, lock.releaseWithRetry)
 }

@@ -1,14 +1,46 @@
 package fair
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
-// release deletes the key if it still holds the token, retrying until ctx is done.
+// backgroundDelay lets a failed Unlock return, and perhaps be repeated, before the retries begin.
+const backgroundDelay = 10 * time.Millisecond
+
+// release deletes the key if it still holds the token. If it has not succeeded when ctx is done, it
+// continues in the background, because the key would block every client until it expires.
 func (l *lease) release(ctx context.Context) error {
+	err := l.releaseWithRetry(ctx)
+	if isRetryable(err) && l.inBackground.CompareAndSwap(false, true) {
+		go l.releaseInBackground(ctx)
+	}
+	return err
+}
+
+// releaseInBackground retries a failed release. It uses only the values of ctx, and leaves the
+// result for the next call of release.
+func (l *lease) releaseInBackground(ctx context.Context) {
+	defer l.inBackground.Store(false)
+	time.Sleep(backgroundDelay)
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	_ = retryWithBackoff(ctx, l.opts.newBackoff(), func(ctx context.Context) error {
+		// Give up on a silent connection as soon as Unlock does.
+		ctx, cancel := context.WithTimeout(ctx, unlockTimeout)
+		defer cancel()
+		return l.tryRelease(ctx)
+	})
+}
+
+// releaseWithRetry tries to release until ctx is done.
+func (l *lease) releaseWithRetry(ctx context.Context) error {
 	return retryWithBackoff(ctx, l.opts.newBackoff(), l.tryRelease)
 }
 
-// tryRelease is one attempt of release. Once Redis has replied, later calls return the same result
-// without sending anything.
+// tryRelease makes one attempt to release. Once Redis has replied, later calls return the same
+// result without sending anything.
 func (l *lease) tryRelease(ctx context.Context) error {
 	select {
 	case l.releaseSem <- struct{}{}:

@@ -3,6 +3,7 @@ package watchdog
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -33,6 +34,8 @@ type lease struct {
 	releaseReq     *request      // reused, so that it remembers an unknown outcome
 	releaseSettled bool          // Redis has replied to the release
 	releaseErr     error         // the result, once settled
+
+	inBackground atomic.Bool // releaseInBackground is running
 }
 
 func newLease(
@@ -101,10 +104,11 @@ func (l *lease) rollback(ctx context.Context, acquireReq *request) {
 	l.rollbacks.run(ctx, acquireReq.sentAt, l.releaseAndWait)
 }
 
-// releaseAndWait is like release, but also waits for any abandoned send to give up its connection.
+// releaseAndWait is like releaseWithRetry, but also waits for any abandoned send to give up its
+// connection.
 func (l *lease) releaseAndWait(ctx context.Context) error {
 	defer l.releaseReq.inFlight.Wait()
-	return l.release(ctx)
+	return l.releaseWithRetry(ctx)
 }
 
 // renew resets the key's TTL if the key still holds the token.

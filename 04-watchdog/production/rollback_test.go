@@ -35,7 +35,7 @@ func TestRollbackQueueIsBounded(t *testing.T) {
 		time.Sleep(unlockTimeout + time.Second)
 		assert.EqualValues(t, 1, sending.Load())
 		assert.EqualValues(t, maxQueuedRollbacks, running.Load())
-		time.Sleep(rollbackTimeout)
+		time.Sleep(cleanupTimeout)
 		assert.Zero(t, running.Load())
 	})
 }

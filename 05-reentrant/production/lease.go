@@ -36,6 +36,8 @@ type lease struct {
 	releaseSettled bool          // Redis has replied to the release
 	releaseErr     error         // the result, once settled
 
+	inBackground atomic.Bool // releaseInBackground is running
+
 	// siblingReleases counts the releases by the owner's other leases that may have removed this
 	// lease's token as an orphan. Their goroutines update it.
 	siblingReleases  atomic.Int32
@@ -112,10 +114,11 @@ func (l *lease) rollback(ctx context.Context, acquireReq *request) {
 	l.owner.addOrphan(l) // a delayed acquire can still add the token to the list
 }
 
-// releaseAndWait is like release, but also waits for any abandoned send to give up its connection.
+// releaseAndWait is like releaseWithRetry, but also waits for any abandoned send to give up its
+// connection.
 func (l *lease) releaseAndWait(ctx context.Context) error {
 	defer l.releaseReq.inFlight.Wait()
-	return l.release(ctx)
+	return l.releaseWithRetry(ctx)
 }
 
 // renew resets the key's TTL if the key still holds the token.

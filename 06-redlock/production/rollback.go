@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// rollbackTimeout is how long an outage may last for a rollback still to succeed.
-	rollbackTimeout = 20 * time.Second
+	// cleanupTimeout is how long a rollback or a failed release is retried in the background.
+	cleanupTimeout = 20 * time.Second
 
 	// maxQueuedRollbacks is the length of a full queue. It bounds the goroutines of an outage.
 	maxQueuedRollbacks = 1000
@@ -45,7 +45,7 @@ func (q *rollbackQueue) run(
 		return
 	}
 	defer q.leave()
-	ctx, cancel = context.WithTimeout(ctx, rollbackTimeout)
+	ctx, cancel = context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	select {
 	case q.turn <- struct{}{}:

@@ -114,8 +114,8 @@ func (l *Locker) Do(
 
 // WaitForReleases waits until the releases in progress have ended, or ctx is done. Unlock returns
 // as soon as a quorum has released, so call this before closing the clients or exiting. Otherwise
-// the slower nodes keep their keys until they expire. It does not wait for the rollback on a node
-// that has failed to reply.
+// the slower nodes keep their keys until they expire. It does not wait for the background retries
+// on a node that has failed to reply.
 func (l *Locker) WaitForReleases(ctx context.Context) error {
 	if l == nil {
 		return nil

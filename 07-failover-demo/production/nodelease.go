@@ -100,6 +100,8 @@ func (n *nodeLease) renew(ctx context.Context, ttl time.Duration) error {
 	return n.lease.renew(ctx, ttl)
 }
 
+// release deletes the key if the node has granted it; a failed acquire rolls itself back. Retries
+// after the deadline are not a pending release, so that later acquires do not wait for them.
 func (n *nodeLease) release(ctx context.Context, deadline time.Time) error {
 	if n.acquireErr != nil {
 		return errNotGranted
@@ -112,14 +114,6 @@ func (n *nodeLease) release(ctx context.Context, deadline time.Time) error {
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
 	defer cancel()
 	return n.lease.release(ctx)
-}
-
-// rollback releases the key if the node has granted it; a failed acquire rolls itself back. Any
-// retries are not a pending release, so that later acquires do not wait for them.
-func (n *nodeLease) rollback(ctx context.Context) {
-	if isRetryable(n.release(ctx, time.Now().Add(unlockTimeout))) {
-		go n.lease.rollbacks.run(ctx, n.lease.valid.start, n.lease.releaseAndWait)
-	}
 }
 
 // detach returns a context that ignores the cancellation of ctx, but keeps its values and times

@@ -67,10 +67,8 @@ func (q *quorumLease) checkUsable(ctx context.Context) error {
 // have granted the lock; a node that grants it later releases it in the background.
 func (q *quorumLease) rollback(ctx context.Context) {
 	granted := q.grantingNodes()
-	round := q.broadcastRelease(func(n *nodeLease) error {
-		n.rollback(ctx)
-		return nil
-	})
+	deadline := time.Now().Add(unlockTimeout)
+	round := q.broadcastRelease(func(n *nodeLease) error { return n.release(ctx, deadline) })
 	for _, i := range granted {
 		select {
 		case <-round.done[i]:

@@ -30,7 +30,8 @@ import (
 var (
 	// commonCases apply to every lock.
 	commonCases = slices.Concat(acquireCases, waitCases, maxWaitCases, releaseCases,
-		releaseOutcomeCases, doCases, outageCases, hookCases, inputCases, loadCases(quickLoad))
+		releaseOutcomeCases, releaseRetryCases, doCases, outageCases, hookCases, inputCases,
+		loadCases(quickLoad))
 
 	// watchdogCases apply to the locks that renew their lease.
 	watchdogCases = slices.Concat(renewalCases, deadlineCases, extendCases, renewalUnlockCases,

@@ -56,9 +56,9 @@ var releaseOutcomeCases = []testCase{
 			for _, reply := range t.errorReplies() {
 				t.server.FailCommands(reply)
 				assertRedisError(t, lock.Unlock(ctx), reply)
-				t.server.Recover()
 				assertRedisState(t)
 			}
+			t.server.Recover() // only now, or a background retry could release the lock
 			assert.NoError(t, lock.Unlock(ctx))
 		},
 	},
@@ -173,10 +173,10 @@ var releaseOutcomeCases = []testCase{
 			lock := a.mustAcquire(key)
 			restore := a.loseAllReplies(resp.Releases)
 			assertUnknownOutcome(t, lock.Unlock(ctx))
-			restore()
 			assert.Zero(t, t.server.TTL(redisKey), "the release was not executed")
 
 			t.server.FailCommands(replyPermanent)
+			restore() // only now, or a background retry could get a reply
 			assertOtherError(t, lock.Unlock(ctx))
 			t.server.Recover()
 			assertUnconfirmed(t, lock)

@@ -53,7 +53,9 @@ func (s *scheduler) hold(r *request) {
 	r.client.waitWhilePaused() // The client may have crashed in the meantime.
 }
 
-// enqueue makes a request selectable, unless it is a renewal beyond the plan's limit.
+// enqueue makes a request selectable, unless it is a renewal beyond the plan's limit or repeats a
+// release that is still in the network. Its many retries, with jitter, would make the search
+// too large, and not repeatable.
 func (s *scheduler) enqueue(p *pendingRequest) {
 	entered, left := countSections(s.world.History(), p.client.name)
 	isRenewal := resp.Extends(p.args) && entered > 0
@@ -69,8 +71,20 @@ func (s *scheduler) enqueue(p *pendingRequest) {
 		}
 		s.budget.Renewals--
 	}
+	inNetwork := slices.Concat(s.pending, s.withheld)
+	if resp.Releases(p.args) && slices.ContainsFunc(inNetwork, p.repeats) {
+		s.withheld = append(s.withheld, p)
+		return
+	}
 	s.pending = append(s.pending, p)
 	s.signalActivity()
+}
+
+// repeats reports whether p resends an earlier request. Lock 05 may have appended further tokens.
+func (p *pendingRequest) repeats(earlier *pendingRequest) bool {
+	common := p.args[:min(len(p.args), len(earlier.args))]
+	return p.client == earlier.client && p.nodeNumber() == earlier.nodeNumber() &&
+		slices.Equal(common, earlier.args)
 }
 
 // countSections returns how often a client has entered and left a critical section.

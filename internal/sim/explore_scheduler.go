@@ -23,6 +23,7 @@ type scheduler struct {
 
 	mu       sync.Mutex // guards budget.Renewals and the fields below; acquired before World.mu
 	pending  []*pendingRequest
+	withheld []*pendingRequest // resent releases, which are never delivered
 	finished map[*Client]bool
 }
 

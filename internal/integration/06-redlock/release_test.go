@@ -119,3 +119,19 @@ func TestUnlockCountsFormerlyBusyNodeAsExpired(t *testing.T) {
 		require.ErrorIs(f, lock.Unlock(ctx), redlock.ErrExpired)
 	})
 }
+
+// Unlock succeeds on the quorum, so no caller would repeat it for N3.
+// Covers C12 in docs/faults.md.
+func TestSilentConnectionToOneNodeDoesNotKeepItsKey(t *testing.T) {
+	withNodes(t, 3, func(f *fixture) {
+		client := f.newClient("A")
+		lock := f.mustAcquire(client)
+		quiesce()
+		client.links[2].DeliverLate(resp.Releases) // never delivered
+		require.NoError(f, lock.Unlock(ctx))
+		f.AdvanceTo(time.Second)
+		require.NotEmpty(f, f.nodes[2].Value(redisKey))
+		f.AdvanceTo(2100 * time.Millisecond)
+		f.requireNoKeys()
+	})
+}
