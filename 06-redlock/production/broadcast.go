@@ -59,7 +59,7 @@ func (r *round) awaitGrant(ctx context.Context) tally {
 }
 
 // splitTimeout returns how long to wait for the pending nodes. A distant node gets time to reply,
-// and one that has stopped replying gets little.
+// and one that has stopped replying in time gets little.
 func (r *round) splitTimeout() time.Duration {
 	timeout := minSplitTimeout
 	for i, err := range r.tally {

@@ -22,7 +22,7 @@ type node struct {
 
 	mu          sync.Mutex
 	releases    map[string][]chan struct{} // those in progress, by key; each is closed when it ends
-	silentSince time.Time                  // when the first acquire after the last reply was sent
+	silentSince time.Time                  // when the first acquire after a timely reply was sent
 	lastAcquire time.Time                  // when the latest one was sent
 }
 
@@ -44,14 +44,18 @@ func (n *node) recordAcquire() {
 	n.lastAcquire = time.Now()
 }
 
-// recordReply notes that the node has replied to an acquire.
-func (n *node) recordReply() {
+// recordReply notes that the node has replied to an acquire. A reply that is too late to decide a
+// split vote does not end its silence.
+func (n *node) recordReply(latency time.Duration) {
+	if latency >= maxSplitTimeout {
+		return
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.silentSince = time.Time{}
 }
 
-// silence returns for how long the node has owed a reply to an acquire.
+// silence returns for how long the node has owed a timely reply to an acquire.
 func (n *node) silence() time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -64,9 +64,10 @@ func (n *nodeLease) acquire(ctx context.Context, ttl time.Duration) error {
 		return n.acquireErr
 	}
 	n.node.recordAcquire()
+	start := time.Now()
 	n.acquireErr = n.lease.acquire(ctx, ttl)
 	if n.acquireErr == nil || errors.Is(n.acquireErr, ErrNotAcquired) {
-		n.node.recordReply()
+		n.node.recordReply(time.Since(start))
 	}
 	return n.acquireErr
 }

@@ -2,13 +2,17 @@ package redlock_test
 
 import (
 	"context"
+	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
 	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/sim"
 )
 
 // Acquire, renew, extend and release all return as soon as a quorum has replied.
@@ -169,5 +173,39 @@ func TestSlowNodeCatchesUp(t *testing.T) {
 		lock := f.mustAcquire(client)
 		f.AdvanceTo(50 * time.Millisecond)
 		require.Equal(f, lock.Token(), f.nodes[2].Value(redisKey))
+	})
+}
+
+// N3 keeps replying to the client's other calls, but always too late to decide a split vote.
+// Covers Q3 in docs/faults.md.
+func TestSplitVoteDoesNotWaitForANodeThatIsAlwaysLate(t *testing.T) {
+	withNodes(t, 3, func(f *fixture) {
+		client := f.newClient("A")
+		var latency atomic.Int64
+		client.links[2].Redis().AddHook(sim.HookFunc(
+			func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+				return delayScript("acquire", time.Duration(latency.Load()))(ctx, cmd, next)
+			}))
+		f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
+		f.nodes[0].Set(redisKey, otherToken, ttl)
+		lockOtherNames := func() {
+			for i := range 10 {
+				noWork := func(context.Context) error { return nil }
+				require.NoError(f, client.Do(ctx, fmt.Sprint("other:", i), ttl, noWork))
+				time.Sleep(100 * time.Millisecond)
+			}
+		}
+
+		latency.Store(int64(600 * time.Millisecond))
+		lockOtherNames()
+		start := time.Now()
+		_, err := client.TryLock(ctx, "order:1", ttl)
+		require.ErrorIs(f, err, redlock.ErrNotAcquired)
+		require.InDelta(f, 50*time.Millisecond, time.Since(start), float64(instant))
+
+		// Once it replies in time again, it is worth waiting for.
+		latency.Store(int64(200 * time.Millisecond))
+		lockOtherNames()
+		f.mustAcquire(client)
 	})
 }
