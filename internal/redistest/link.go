@@ -18,6 +18,9 @@ type Link struct {
 	silenced    bool
 	partitioned bool
 	stats       LinkStats
+
+	// The faults for the connection that carries the next request.
+	halfOpenNext, silenceNext bool
 }
 
 // LinkStats counts the effects of a Link's faults, so a test can verify that they fired.
@@ -28,8 +31,8 @@ type LinkStats struct {
 }
 
 type linkConn struct {
-	client, server net.Conn
-	halfOpen       bool // guarded by Link.mu
+	client, server     net.Conn
+	halfOpen, silenced bool // guarded by Link.mu
 }
 
 // NewLink starts a link to the server at target.
@@ -80,6 +83,20 @@ func (l *Link) HalfOpen() {
 	for c := range l.conns {
 		c.halfOpen = true
 	}
+}
+
+// HalfOpenNext is like HalfOpen, for only the connection that carries the next request.
+func (l *Link) HalfOpenNext() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.halfOpenNext = true
+}
+
+// SilenceNext is like Silence, for only the connection that carries the next request.
+func (l *Link) SilenceNext() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.silenceNext = true
 }
 
 // KillConnections closes the open connections. New connections work.
@@ -143,8 +160,13 @@ func (l *Link) faultFor(c *linkConn, src net.Conn, n int) (delay time.Duration, 
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	fromServer := src == c.server
+	if !fromServer {
+		c.halfOpen = c.halfOpen || l.halfOpenNext
+		c.silenced = c.silenced || l.silenceNext
+		l.halfOpenNext, l.silenceNext = false, false
+	}
 	switch {
-	case l.partitioned, c.halfOpen, fromServer && l.silenced:
+	case l.partitioned, c.halfOpen, fromServer && (l.silenced || c.silenced):
 		l.stats.DroppedBytes += n
 		return 0, true
 	case fromServer && l.latency > 0:

@@ -26,6 +26,21 @@ func TestHalfOpenAffectsOnlyOpenConnections(t *testing.T) {
 	require.Equal(t, "v", c.Get(t.Context(), "k").Val())
 }
 
+func TestNextFaultsAffectOneConnection(t *testing.T) {
+	link, c := startLink(t)
+	timesOut := func() {
+		err := c.WithTimeout(100*time.Millisecond).Del(t.Context(), "k").Err()
+		require.ErrorIs(t, err, os.ErrDeadlineExceeded)
+	}
+	link.HalfOpenNext()
+	timesOut()
+	require.Equal(t, "v", c.Get(t.Context(), "k").Val(), "the request was dropped")
+
+	link.SilenceNext()
+	timesOut()
+	eventually(t, func() bool { return c.Get(t.Context(), "k").Err() == redis.Nil })
+}
+
 func TestMoveTakesEffectAfterKillConnections(t *testing.T) {
 	link, c := startLink(t)
 	link.Move(Start(t).Addr())

@@ -66,6 +66,12 @@ func (p *Proxy) LoseRequest(m resp.Match, times int) {
 	p.addRule(proxyRule{Fault: resp.LoseRequest, Match: m, Times: times})
 }
 
+// FailUpstream lets the server execute the request, then replies "upstream failure", as Envoy does
+// when it has lost its connection to the server. The simulator has no such fault.
+func (p *Proxy) FailUpstream(m resp.Match, times int) {
+	p.addRule(proxyRule{Fault: resp.FailUpstream, Match: m, Times: times})
+}
+
 // DeliverLate holds the next matching request until [Late.Deliver], even if the client gives up.
 func (p *Proxy) DeliverLate(m resp.Match) *Late {
 	late := newLate(p.t)
@@ -169,6 +175,9 @@ func (p *Proxy) serve(client, server net.Conn) {
 		if plan.fault == resp.LoseReply {
 			return
 		}
+		if plan.fault == resp.FailUpstream {
+			reply = "-upstream failure\r\n"
+		}
 		_, _ = io.WriteString(client, reply) // an error means that the client has left
 		if plan.fault == resp.DeliverLate {
 			close(plan.late.answered)
@@ -228,7 +237,8 @@ func (p *Proxy) planRequest(args []string) requestPlan {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.requests = append(p.requests, resp.Name(args))
-	rule := resp.ConsumeRule(p.rules, args, resp.LoseRequest, resp.LoseReply, resp.DeliverLate)
+	rule := resp.ConsumeRule(p.rules, args,
+		resp.LoseRequest, resp.LoseReply, resp.DeliverLate, resp.FailUpstream)
 	if rule.Fault == 0 { // no rule matches
 		return requestPlan{refusal: p.refusal, delay: p.delay}
 	}

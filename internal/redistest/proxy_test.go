@@ -329,3 +329,11 @@ func TestMove(t *testing.T) {
 	require.Equal(t, "v", before.Get(ctx, "k").Val())
 	require.ErrorIs(t, after.Get(ctx, "k").Err(), redis.Nil)
 }
+
+func TestFailUpstreamExecutesTheRequest(t *testing.T) {
+	_, p, _ := startProxy(t)
+	c := p.Client(t)
+	p.FailUpstream(resp.Named("INCR"), 1)
+	require.EqualError(t, c.Incr(t.Context(), "n").Err(), "upstream failure")
+	require.EqualValues(t, 2, c.Incr(t.Context(), "n").Val())
+}

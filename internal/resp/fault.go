@@ -6,12 +6,13 @@ import "slices"
 type Fault int
 
 const (
-	LoseRequest Fault = iota + 1 // the connection breaks before the request is executed
-	LoseReply                    // the connection breaks after the request is executed
-	DeliverLate                  // the request is held until the test delivers it
-	PauseBefore                  // the client pauses before sending
-	PauseAfter                   // the client pauses before reading the reply
-	CrashAfter                   // the client crashes before reading the reply
+	LoseRequest  Fault = iota + 1 // the connection breaks before the request is executed
+	LoseReply                     // the connection breaks after the request is executed
+	DeliverLate                   // the request is held until the test delivers it
+	PauseBefore                   // the client pauses before sending
+	PauseAfter                    // the client pauses before reading the reply
+	CrashAfter                    // the client crashes before reading the reply
+	FailUpstream                  // the request is executed, but a proxy replies with its own error
 )
 
 // Rule injects a fault into the next Times matching requests. L is the network's handle for a

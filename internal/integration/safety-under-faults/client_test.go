@@ -121,6 +121,31 @@ func renews(ch locks.Chapter) bool { return ch.Number() >= "04" }
 // clients discover addresses themselves, so the link has to be inserted when they dial.
 type network map[string]*redistest.Link
 
+func (topo *topology) newNetwork(t *testing.T) network {
+	n := network{}
+	for _, s := range topo.primaries {
+		n[s.Addr()] = redistest.NewLink(t, s.Addr())
+	}
+	return n
+}
+
+// lastLink returns the link to the node that a fault of one node affects.
+func (topo *topology) lastLink(n network) *redistest.Link {
+	return n[topo.primaries[len(topo.primaries)-1].Addr()]
+}
+
+// insertProxies reconnects the clients through a proxy behind each link. It cannot carry TLS.
+func (n network) insertProxies(t *testing.T) []*redistest.Proxy {
+	var proxies []*redistest.Proxy
+	for addr, link := range n {
+		proxy := redistest.NewProxy(t, addr)
+		link.Move(proxy.Addr())
+		link.KillConnections()
+		proxies = append(proxies, proxy)
+	}
+	return proxies
+}
+
 type dialer = func(ctx context.Context, protocol, addr string) (net.Conn, error)
 
 func (n network) reroute(dial dialer) dialer {

@@ -4,7 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/redistest"
 )
 
 // killConnections breaks every connection ten times, with a little latency, so that it also hits
@@ -32,6 +35,61 @@ func halfOpen(t *testing.T, _ *topology, all workloads) {
 	for _, link := range all.links() {
 		dropped := func() bool { return link.Stats().DroppedBytes > 0 }
 		require.Eventually(t, dropped, waitTimeout, pollInterval, "nothing was dropped")
+	}
+}
+
+// silenceOneConn makes one connection of each link drop all data. The others work.
+func silenceOneConn(t *testing.T, topo *topology, all workloads) {
+	for _, link := range all.links() {
+		link.HalfOpenNext()
+	}
+	scenarios := map[string]scenario{
+		"release": func(p *probe) error {
+			return p.unlockAfter(func() { p.eachLink((*redistest.Link).HalfOpenNext) })
+		},
+		"acquire": func(p *probe) error {
+			return p.failToAcquire(func() { p.eachLink((*redistest.Link).SilenceNext) })
+		},
+	}
+	if len(topo.primaries) > 1 {
+		scenarios["release on one node"] = func(p *probe) error {
+			return p.unlockAfter(topo.lastLink(p.network).HalfOpenNext)
+		}
+	}
+	all.verifyCleanup(topo, scenarios)
+	for _, link := range all.links() {
+		dropped := func() bool { return link.Stats().DroppedBytes > 0 }
+		require.Eventually(t, dropped, waitTimeout, pollInterval, "nothing was dropped")
+	}
+}
+
+// slowDownOneNode delays a node's replies for longer than a split vote waits for them.
+func slowDownOneNode(t *testing.T, topo *topology, all workloads) {
+	const delay = 600 * time.Millisecond
+	for _, w := range all {
+		topo.lastLink(w.network).Delay(delay)
+	}
+	all.verifyCleanup(topo, map[string]scenario{
+		"release": func(p *probe) error {
+			return p.unlockAfter(func() { topo.lastLink(p.network).Delay(delay) })
+		},
+		"acquire": func(p *probe) error {
+			return p.failToAcquire(func() {
+				topo.lastLink(p.network).Delay(delay)
+				p.acquireTimeout = delay / 2
+				if len(p.admins) > 1 { // make the quorum depend on the slow node
+					assert.NoError(t, p.admins[0].Set(t.Context(), p.key(), "other", delay).Err())
+				}
+			})
+		},
+	})
+	if len(topo.primaries) > 1 {
+		all.awaitProgress(2)
+	}
+	for _, w := range all {
+		link := topo.lastLink(w.network)
+		link.Delay(0)
+		require.Positive(t, link.Stats().DelayedBytes, "nothing was delayed")
 	}
 }
 

@@ -40,6 +40,9 @@ var (
 
 	killedConns   = fault{name: "killed connections", inject: killConnections, holderTTL: mediumTTL}
 	halfOpenConns = fault{name: "half-open connections", inject: halfOpen, holderTTL: longTTL}
+	silentConn    = fault{name: "one silent connection", inject: silenceOneConn, holderTTL: longTTL}
+	proxyErrors   = fault{name: "proxy errors", inject: failInProxy, holderTTL: mediumTTL}
+	slowNode      = fault{name: "one slow node", inject: slowDownOneNode, holderTTL: mediumTTL}
 	latency       = fault{name: "latency", inject: addLatency, holderTTL: mediumTTL}
 	slowReplies   = fault{name: "slow replies", inject: slowDownReplies, holderTTL: mediumTTL}
 
@@ -62,11 +65,19 @@ var matrix = []struct {
 	longFaults []fault // these run only with REDISLOCK_LONG
 }{
 	{
-		name:       "independent nodes",
+		name:   "independent nodes",
+		start:  independentNodes,
+		config: managed(),
+		faults: []fault{rollingRestart, majorityDown},
+		longFaults: []fault{
+			slowReplies, stall, restart, killedConns, halfOpenConns, latency, silentConn, slowNode,
+		},
+	},
+	{
+		name:       "independent nodes without TLS",
 		start:      independentNodes,
-		config:     managed(),
-		faults:     []fault{rollingRestart, majorityDown},
-		longFaults: []fault{slowReplies, stall, restart, killedConns, halfOpenConns, latency},
+		config:     withoutTLS(managed()),
+		longFaults: []fault{proxyErrors},
 	},
 	{
 		name:       "sentinel without TLS",
@@ -102,7 +113,7 @@ var matrix = []struct {
 		name:       "standalone",
 		start:      standalone,
 		config:     managed(),
-		faults:     []fault{restart},
+		faults:     []fault{restart, silentConn},
 		longFaults: []fault{slowReplies, stall, rotatedPassword, latency},
 	},
 	{
@@ -110,7 +121,7 @@ var matrix = []struct {
 		start:      standalone,
 		config:     withoutTLS(managed()),
 		faults:     []fault{halfOpenConns},
-		longFaults: []fault{restart, killedConns},
+		longFaults: []fault{restart, killedConns, proxyErrors, slowNode},
 	},
 	{
 		name:       "auto-pipelining",

@@ -46,8 +46,9 @@ func TestMain(m *testing.M) {
 
 // Clients increment a counter under the lock while a fault is injected. No update is lost, fencing
 // tokens increase, and every client makes progress. A held lock stays held, with the recommended
-// settings and, as long as a healthy primary is within their reach, with go-redis's defaults.
-// Covers C1, C2, C3, F3 in docs/faults.md.
+// settings and, as long as a healthy primary is within their reach, with go-redis's defaults. With
+// a silent connection, a failing proxy or a slow node, a production lock leaves no key behind.
+// Covers C1, C2, C3, C11, C12, F3 in docs/faults.md.
 func TestLocksStaySafe(t *testing.T) {
 	t.Parallel()
 	var wg sync.WaitGroup

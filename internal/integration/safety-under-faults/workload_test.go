@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/redistest"
 )
 
 const (
@@ -67,10 +66,7 @@ type client struct {
 }
 
 func startWorkload(t *testing.T, ch locks.Chapter, topo *topology) *workload {
-	w := &workload{t: t, name: ch.Name(), chapter: ch, network: network{}}
-	for _, s := range topo.primaries {
-		w.network[s.Addr()] = redistest.NewLink(t, s.Addr())
-	}
+	w := &workload{t: t, name: ch.Name(), chapter: ch, network: topo.newNetwork(t)}
 	for range clientsPerLock {
 		w.clients = append(w.clients, &client{locker: w.newLocker(topo)})
 	}
