@@ -14,6 +14,7 @@ const (
 
 // A round is one operation in progress on all nodes.
 type round struct {
+	start      time.Time
 	nodeLeases []*nodeLease
 	results    chan nodeResult // receives exactly one result from each node
 	done       []chan struct{} // by node; closed when that node has finished
@@ -28,6 +29,7 @@ type nodeResult struct {
 // broadcast starts op on all nodes concurrently.
 func (q *quorumLease) broadcast(op func(*nodeLease) error) *round {
 	r := &round{
+		start:      time.Now(),
 		nodeLeases: q.nodeLeases,
 		results:    make(chan nodeResult, len(q.nodeLeases)),
 		done:       make([]chan struct{}, len(q.nodeLeases)),
@@ -48,12 +50,12 @@ func (r *round) awaitQuorum(ctx context.Context) tally {
 // awaitGrant is like awaitQuorum, but waits only briefly once the vote is split: a quorum has
 // replied, but some of those nodes are busy. Otherwise competing clients would block each other's
 // nodes while they wait for one that is down.
-func (r *round) awaitGrant(ctx context.Context) tally {
+func (r *round) awaitGrant(ctx context.Context, splitTimeout func() time.Duration) tally {
 	r.collect(ctx, tally.availabilityKnown)
 	if r.tally.decided() {
 		return r.tally
 	}
-	ctx, cancel := withRequestTimeout(ctx, r.splitTimeout())
+	ctx, cancel := withRequestTimeout(ctx, splitTimeout())
 	defer cancel()
 	return r.awaitQuorum(ctx)
 }
@@ -68,6 +70,17 @@ func (r *round) splitTimeout() time.Duration {
 		}
 	}
 	return timeout
+}
+
+// splitTimeoutBeforeRetry is splitTimeout for a caller that can try again. If the vote is split
+// with a competing attempt, a retry is quicker than waiting for a node that is much slower than the
+// quorum. An older key may be a leftover, which only that node can outvote.
+func (r *round) splitTimeoutBeforeRetry(ttl time.Duration) time.Duration {
+	if !r.tally.hasRecentKey(ttl) {
+		return r.splitTimeout()
+	}
+	quorumLatency := time.Since(r.start)
+	return min(r.splitTimeout(), max(minSplitTimeout, 2*quorumLatency))
 }
 
 // collect adds results to the tally until enough reports true. If ctx is done first, the nodes

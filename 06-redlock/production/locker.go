@@ -47,7 +47,8 @@ func (l *Locker) TryLock(ctx context.Context, name string, ttl time.Duration) (*
 	if err := l.validate(ctx, name, ttl); err != nil {
 		return nil, err
 	}
-	return l.attempt(ctx, name, ttl)
+	const canRetry = false
+	return l.attempt(ctx, name, ttl, canRetry)
 }
 
 // Lock acquires the named lock, retrying with backoff until ctx is done. The TTL starts when
@@ -64,7 +65,8 @@ func (l *Locker) Lock(ctx context.Context, name string, ttl time.Duration) (*Loc
 	state := l.opts.newWaitState()
 	for {
 		started := time.Now()
-		lock, err := l.attempt(ctx, name, ttl)
+		canRetry := time.Until(state.limit) > maxSplitTimeout
+		lock, err := l.attempt(ctx, name, ttl, canRetry)
 		if err == nil {
 			return lock, nil
 		}
@@ -135,14 +137,16 @@ func (l *Locker) WaitForReleases(ctx context.Context) error {
 }
 
 // attempt tries to acquire the lock once.
-func (l *Locker) attempt(ctx context.Context, name string, ttl time.Duration) (*Lock, error) {
+func (l *Locker) attempt(
+	ctx context.Context, name string, ttl time.Duration, canRetry bool,
+) (*Lock, error) {
 	key := l.redisKey(name)
 	token, err := newToken(l.opts.holder)
 	if err != nil {
 		return nil, err
 	}
 	lease := newQuorumLease(l.nodes, &l.opts, key, token)
-	if err := lease.acquire(ctx, ttl); err != nil {
+	if err := lease.acquire(ctx, ttl, canRetry); err != nil {
 		rethrowPanic(err)
 		return nil, acquireError(ctx, name, ttl, err)
 	}

@@ -34,12 +34,16 @@ func newQuorumLease(nodes []*node, opts *options, key, token string) *quorumLeas
 }
 
 // acquire creates the key on a quorum of the nodes. If it fails, it rolls back on all of them.
-func (q *quorumLease) acquire(ctx context.Context, ttl time.Duration) error {
+func (q *quorumLease) acquire(ctx context.Context, ttl time.Duration, canRetry bool) error {
 	reqCtx, cancel := withRequestTimeout(ctx, q.opts.acquireTimeout())
 	defer cancel()
 
 	round := q.broadcast(func(n *nodeLease) error { return n.acquire(reqCtx, ttl) })
-	err := round.awaitGrant(reqCtx).acquireResult()
+	splitTimeout := round.splitTimeout
+	if canRetry {
+		splitTimeout = func() time.Duration { return round.splitTimeoutBeforeRetry(ttl) }
+	}
+	err := round.awaitGrant(reqCtx, splitTimeout).acquireResult()
 	if err == nil {
 		q.fence, err = q.agreeOnFence(ctx)
 	}

@@ -209,3 +209,40 @@ func TestSplitVoteDoesNotWaitForANodeThatIsAlwaysLate(t *testing.T) {
 		f.mustAcquire(client)
 	})
 }
+
+// N2 has a key, so an attempt needs the vote of N3, which takes 300 ms. If that key looks like a
+// competing attempt's, Lock rolls back and retries instead of keeping every client out meanwhile.
+// Covers Q3 in docs/faults.md.
+func TestLockRetriesInsteadOfWaitingForASlowNode(t *testing.T) {
+	const slow, fast = 300 * time.Millisecond, 50 * time.Millisecond
+	for name, tc := range map[string]struct {
+		keyTTL        time.Duration
+		quorumLatency time.Duration
+		options       []redlock.Option
+		wantWait      time.Duration
+	}{
+		"a competing attempt": {keyTTL: ttl, wantWait: fast},
+		"a leftover key":      {keyTTL: ttl - time.Second, wantWait: slow},
+		"another TTL":         {keyTTL: 2 * ttl, wantWait: slow},
+		"no TTL":              {keyTTL: noTTL, wantWait: slow},
+		"all nodes far away":  {keyTTL: ttl, quorumLatency: 110 * time.Millisecond, wantWait: slow},
+		"no time to retry": {
+			keyTTL: ttl, options: []redlock.Option{redlock.WithMaxWait(0)}, wantWait: slow,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withNodes(t, 3, func(f *fixture) {
+				client := f.newClient("A", tc.options...)
+				client.links[1].Redis().AddHook(delayScript("acquire", tc.quorumLatency))
+				client.links[2].Redis().AddHook(delayScript("acquire", slow))
+				f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
+				f.nodes[1].Set(redisKey, otherToken, tc.keyTTL)
+
+				noWork := func(context.Context) error { return nil }
+				require.NoError(f, client.Do(ctx, "order:1", ttl, noWork))
+				firstRelease := commandTimes(f.History(), "N1", "release")[0]
+				require.InDelta(f, tc.wantWait, firstRelease, float64(instant))
+			})
+		})
+	}
+}
