@@ -94,7 +94,8 @@ func WithKeyPrefix(prefix string) Option {
 }
 
 // WithRenewEvery sets the interval between renewals. The default, also selected by 0, is a third
-// of the TTL.
+// of the TTL. A renewal waits at most this interval plus the request timeout, so with a short
+// interval, slow replies lose the lock sooner.
 func WithRenewEvery(d time.Duration) Option {
 	return func(l *Locker) { l.opts.renewEvery = d }
 }

@@ -38,7 +38,8 @@
 //     only when a timer has run. A suspend of the machine may stop the monotonic clock, and the
 //     loss is then noticed only when a renewal reaches Redis or the remaining lease has passed.
 //   - A renewal waits for up to a third of the remaining lease, or the request timeout if that is
-//     longer. With a slower Redis or an overloaded process, the holder loses the lock.
+//     longer. With a slower Redis or an overloaded process, the holder loses the lock. A short
+//     [WithRenewEvery] shortens that wait.
 //   - A lock that is never released is renewed forever, unless [WithMaxHold] is set.
 //   - A failover to a replica that has not received the key loses the lock.
 //   - Goroutines that share an owner do not exclude each other.
@@ -46,6 +47,9 @@
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
 //     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback
 //     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
+//   - A release that times out is retried in the background for 20 s, if the process still runs.
+//   - Each connection that has gone silent costs one timeout, so many of them fail a call or lose
+//     the lock.
 //   - A release that is resent, and no longer finds its token, cannot tell whether the lock had
 //     been lost. Unlock then returns [ErrReleaseUnconfirmed], or [ErrNotHeld] after the deadline.
 //   - A delayed duplicate of an acquire that succeeded adds a token that nothing releases. It

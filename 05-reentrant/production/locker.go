@@ -11,6 +11,7 @@ import (
 )
 
 // A Locker acquires locks on one Redis. It is safe for concurrent use.
+// Reuse it: it limits the connections and goroutines that its rollbacks occupy in an outage.
 type Locker struct {
 	rdb       redis.UniversalClient
 	opts      options

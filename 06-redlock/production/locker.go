@@ -13,6 +13,7 @@ import (
 
 // A Locker acquires locks on a majority of independent Redis nodes.
 // It is safe for concurrent use.
+// Reuse it: it limits the connections and goroutines that its rollbacks occupy in an outage.
 type Locker struct {
 	nodes []*node
 	opts  options
