@@ -116,11 +116,12 @@ func (l *Locker) attempt(
 
 	req := newRequest(l.rdb, acquireScript, []string{key}, token, ttl.Milliseconds())
 	reply, err := req.doWithRetry(reqCtx, b)
+	lock.sentAt = req.sentAt
 	if err == nil {
 		err = parseAcquireReply(reply)
 	}
 	if isUnknownOutcome(err) {
-		go lock.rollback(ctx, req.sentAt)
+		go lock.rollback(ctx)
 	}
 	if err != nil {
 		return nil, acquireError(ctx, name, ttl, err)

@@ -25,13 +25,16 @@ func (lock *Lock) releaseInBackground(ctx context.Context) {
 	defer func() { _ = recover() }() // a panicking client hook must not crash the process here
 	time.Sleep(backgroundDelay)
 
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-	defer cancel()
-	_ = retryWithBackoff(ctx, lock.locker.opts.newBackoff(), func(ctx context.Context) error {
-		// Give up on a silent connection as soon as Unlock does.
-		ctx, cancel := context.WithTimeout(ctx, unlockTimeout)
+	attempt := func(ctx context.Context) error {
+		// Give up on a silent connection as soon as Unlock does, but no sooner: each abandoned send
+		// keeps its connection for a while.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlockTimeout)
 		defer cancel()
 		return lock.tryRelease(ctx)
+	}
+	ctx = context.WithoutCancel(ctx)
+	lock.locker.rollbacks.runInTurn(ctx, lock.sentAt, func(ctx context.Context) error {
+		return retryWithBackoff(ctx, lock.locker.opts.newBackoff(), attempt)
 	})
 }
 
@@ -63,7 +66,7 @@ func (lock *Lock) tryRelease(ctx context.Context) error {
 
 // rollback releases the key that a failed attempt may have created, which would otherwise block
 // every client until it expires. It runs in its own goroutine.
-func (lock *Lock) rollback(ctx context.Context, sentAt time.Time) {
+func (lock *Lock) rollback(ctx context.Context) {
 	defer func() { _ = recover() }() // a panicking client hook must not crash the process here
-	lock.locker.rollbacks.run(ctx, sentAt, lock.releaseWithRetry)
+	lock.locker.rollbacks.run(ctx, lock.sentAt, lock.releaseWithRetry)
 }

@@ -24,13 +24,16 @@ func (l *lease) releaseInBackground(ctx context.Context) {
 	defer l.inBackground.Store(false)
 	time.Sleep(backgroundDelay)
 
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-	defer cancel()
-	_ = retryWithBackoff(ctx, l.opts.newBackoff(), func(ctx context.Context) error {
-		// Give up on a silent connection as soon as Unlock does.
-		ctx, cancel := context.WithTimeout(ctx, unlockTimeout)
+	attempt := func(ctx context.Context) error {
+		// Give up on a silent connection as soon as Unlock does, but no sooner: each abandoned send
+		// keeps its connection for a while.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlockTimeout)
 		defer cancel()
 		return l.tryRelease(ctx)
+	}
+	ctx = context.WithoutCancel(ctx)
+	l.rollbacks.runInTurn(ctx, l.valid.start, func(ctx context.Context) error {
+		return retryWithBackoff(ctx, l.opts.newBackoff(), attempt)
 	})
 }
 

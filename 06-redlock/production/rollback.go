@@ -10,12 +10,12 @@ const (
 	// cleanupTimeout is how long a rollback or a failed release is retried in the background.
 	cleanupTimeout = 20 * time.Second
 
-	// maxQueuedRollbacks is the length of a full queue. It bounds the goroutines of an outage.
+	// maxQueuedRollbacks is the length of a full queue; see join. It bounds an outage's goroutines.
 	maxQueuedRollbacks = 1000
 )
 
-// A rollbackQueue retries the rollbacks that have failed because of an outage. They take turns, so
-// that they occupy one connection however many there are.
+// A rollbackQueue retries the rollbacks and releases that have failed because of an outage. They
+// take turns, so that they occupy few connections however many there are.
 type rollbackQueue struct {
 	turn chan struct{}
 
@@ -29,23 +29,28 @@ func newRollbackQueue() *rollbackQueue {
 }
 
 // run rolls back an acquire that began at the given time. It calls release, and again in its turn
-// if that fails with a retryable error. It uses only the values of ctx. Errors are ignored, because
-// the TTL is the fallback.
+// if that fails with a retryable error. It uses only the values of ctx.
 func (q *rollbackQueue) run(
 	ctx context.Context, began time.Time, release func(context.Context) error,
 ) {
 	ctx = context.WithoutCancel(ctx)
 	firstCtx, cancel := context.WithTimeout(ctx, unlockTimeout)
 	defer cancel()
-	if !isRetryable(release(firstCtx)) {
-		return
+	if isRetryable(release(firstCtx)) {
+		q.runInTurn(ctx, began, release)
 	}
+}
 
+// runInTurn waits for its turn and calls release, unless the queue is full or the time runs out.
+// Errors are ignored, because the TTL is the fallback.
+func (q *rollbackQueue) runInTurn(
+	ctx context.Context, began time.Time, release func(context.Context) error,
+) {
 	if !q.join(began) {
 		return
 	}
 	defer q.leave()
-	ctx, cancel = context.WithTimeout(ctx, cleanupTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	select {
 	case q.turn <- struct{}{}:

@@ -2,10 +2,12 @@ package contract
 
 import (
 	"context"
+	"fmt"
 	"sync/atomic"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/resp"
 )
@@ -108,6 +110,31 @@ var releaseRetryCases = []testCase{
 				assertSends(t, a, 0, func() { t.advance(time.Minute) })
 			}
 			t.server.Recover()
+		},
+	},
+	{
+		name: "C4_failed_releases_occupy_few_connections",
+		description: "While Redis hangs, the retries of many releases take turns, so that they " +
+			"do not exhaust the pool that renewals and acquires need.",
+		since: "03",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A", poolSize(100))
+			var held []*handle
+			for i := range 10 {
+				held = append(held, a.mustAcquire(fmt.Sprint("order:", i)))
+			}
+			inFlight := a.countInFlight()
+			t.server.Hang()
+			for _, lock := range held {
+				go lock.Unlock(ctx)
+				t.advance(100 * time.Millisecond)
+			}
+			// go-redis keeps an abandoned send's connection for 5 s, and there is one every 2 s.
+			for t.advanceTo(7 * time.Second); t.now() < time.Minute; t.advance(time.Second) {
+				require.LessOrEqual(t, inFlight.Load(), int32(3), "at %v", t.now())
+			}
+			t.server.Resume()
 		},
 	},
 	{

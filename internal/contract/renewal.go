@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -95,12 +94,7 @@ var renewalCases = []testCase{
 			"command at a time, so that they do not exhaust the pool.",
 		run: func(t *fixture) {
 			a := t.newClient("A", poolSize(100))
-			var inFlight atomic.Int32
-			a.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-				inFlight.Add(1)
-				defer inFlight.Add(-1)
-				return next(ctx, cmd)
-			})
+			inFlight := a.countInFlight()
 			t.server.Hang()
 			for range 10 {
 				go a.TryLock(ctx, key, ttl)
