@@ -40,6 +40,17 @@ func TestRollbackQueueIsBounded(t *testing.T) {
 	})
 }
 
+// Without a ReadTimeout, a release can keep its turn indefinitely. The others still give up.
+func TestQueuedRollbackTimesOutWithoutItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newRollbackQueue()
+		q.turn <- struct{}{}
+		start := time.Now()
+		q.run(t.Context(), start, func(context.Context) error { return retryableError{io.EOF} })
+		assert.Equal(t, cleanupTimeout, time.Since(start))
+	})
+}
+
 func TestFullRollbackQueueAcceptsOnlyOlderAcquires(t *testing.T) {
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
 	q := newRollbackQueue()

@@ -207,6 +207,25 @@ var outageCases = []testCase{
 		},
 	},
 	{
+		name: "C9_timeout_keeps_the_last_error_reply",
+		description: "Redis rejects a release for two reasons in turn, and then hangs. The error " +
+			"names the later reason, and says that the last send may have been executed.",
+		since: "03",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A", contextTimeouts)
+			lock := a.withBackoff(100*time.Millisecond, 100*time.Millisecond).mustAcquire(key)
+			t.server.FailCommands(replyLoading)
+			time.AfterFunc(500*time.Millisecond, func() { t.server.FailCommands(replyBusy) })
+			time.AfterFunc(time.Second, t.server.Hang)
+			err := lock.Unlock(ctx)
+			assertRedisError(t, err, replyBusy)
+			assert.ErrorContains(t, err, "outcome unknown")
+			t.server.Recover()
+			t.server.Resume()
+		},
+	},
+	{
 		name: "C11_proxy_error_is_retried",
 		description: "A proxy reports a failure although Redis has executed the command. The " +
 			"acquire's retry finds its own key, and the release's is unconfirmed, not a loss.",

@@ -169,6 +169,28 @@ var releaseRetryCases = []testCase{
 		},
 	},
 	{
+		name: "R4_unlock_times_out_behind_another_release",
+		description: "While Unlock backs off, a later one sends the release and gets no reply. " +
+			"The first still returns after its own two seconds.",
+		since: "03",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A", contextTimeouts).withBackoff(time.Second, time.Second)
+			lock := a.mustAcquire(key)
+			t.server.FailCommands(replyLoading)
+			first := async(func() error { return lock.Unlock(ctx) })
+			t.advanceTo(400 * time.Millisecond)
+			t.server.Recover()
+			t.server.Hang()
+			second := async(func() error { return lock.Unlock(ctx) })
+
+			assert.ErrorContains(t, first(), "outcome unknown")
+			assert.Equal(t, 2*time.Second, t.now())
+			t.server.Resume()
+			_ = second()
+		},
+	},
+	{
 		name: "R4_background_release_does_not_hide_a_loss",
 		description: "If the retry finds another client's key, it leaves the key alone and the " +
 			"next Unlock reports the loss.",
