@@ -3,6 +3,7 @@ package redlock
 import (
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 )
@@ -18,5 +19,22 @@ func TestNodeForgetsFinishedReleases(t *testing.T) {
 		close(done)
 		synctest.Wait()
 		assert.Empty(t, n.releases)
+	})
+}
+
+// A node that stops replying under steady traffic is silent from its first unanswered acquire.
+func TestNodeSilenceStartsAfterTheLastTimelyReply(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(nil)
+		n.recordAcquire()
+		n.recordReply(time.Millisecond)
+		time.Sleep(time.Second)
+		assert.Zero(t, n.silence(), "the node owes no reply")
+
+		for range 2 {
+			n.recordAcquire()
+			time.Sleep(time.Second)
+		}
+		assert.Equal(t, 2*time.Second, n.silence())
 	})
 }

@@ -130,6 +130,21 @@ func TestSplitVoteWaitsForADistantNode(t *testing.T) {
 	})
 }
 
+// The distant N3 is busy at first. That is a reply too, so the next split vote waits for it again.
+func TestSplitVoteWaitsForANodeThatWasBusy(t *testing.T) {
+	withNodes(t, 3, func(f *fixture) {
+		client := f.newClient("A")
+		client.links[2].Redis().AddHook(delayScript("acquire", 200*time.Millisecond))
+		f.nodes[0].Set(redisKey, otherToken, ttl)
+		f.nodes[2].Set(redisKey, otherToken, time.Second)
+		_, err := client.TryLock(ctx, "order:1", ttl)
+		require.ErrorIs(f, err, redlock.ErrNotAcquired)
+
+		f.AdvanceTo(2 * time.Second)
+		f.mustAcquire(client)
+	})
+}
+
 // An outage long ago does not make N3 count as a node that has stopped replying.
 func TestSplitVoteForgetsAnOldOutage(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
@@ -163,7 +178,7 @@ func TestQueuedRollbackDoesNotBlockItsNode(t *testing.T) {
 
 // A slow node skips acquisitions that were released before their turn, so no backlog builds up.
 func TestSlowNodeCatchesUp(t *testing.T) {
-	withNodes(t, 3, func(f *fixture) {
+	history := withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
 		client.links[2].Redis().AddHook(delayScript("release", 20*time.Millisecond))
 		f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
@@ -174,6 +189,7 @@ func TestSlowNodeCatchesUp(t *testing.T) {
 		f.AdvanceTo(50 * time.Millisecond)
 		require.Equal(f, lock.Token(), f.nodes[2].Value(redisKey))
 	})
+	require.Len(t, commandTimes(history, "N3", "acquire"), 2, "only the first and the last")
 }
 
 // N3 keeps replying to the client's other calls, but always too late to decide a split vote.

@@ -41,7 +41,7 @@ func TestReleaseAfterASlowAcquireGetsItsFullTime(t *testing.T) {
 		require.NoError(f, f.mustAcquire(client).Unlock(ctx))
 		f.AdvanceTo(2 * time.Second)
 		require.NotEmpty(f, f.nodes[2].Value(redisKey))
-		f.AdvanceTo(3 * time.Second)
+		require.NoError(f, client.WaitForReleases(ctx))
 		f.requireNoKeys()
 	})
 }
