@@ -37,6 +37,7 @@ func TestClassify(t *testing.T) {
 	}{
 		{replyError("NOPERM no permissions"), permanent, 0},
 		{redis.ErrClosed, permanent, 0},
+		{fmt.Errorf("no such master: %w", redis.Nil), permanent, 0},
 		{replyError("LOADING Redis is loading"), notRun, 0},
 		{replyError("ERR Error running script: -NOREPLICAS Not enough"), notRun, 0},
 		{redis.ErrPoolTimeout, notRun, 0},

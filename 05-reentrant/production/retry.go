@@ -27,7 +27,7 @@ func retryWithBackoff(ctx context.Context, b *backoff, attempt func(context.Cont
 		if cause == nil || contextErr(ctx) == nil {
 			cause = err
 		} else if isUnknownOutcome(err) {
-			cause = unknownOutcomeError{cause}
+			cause = unknownOutcomeError{cause} // the last attempt may have been executed
 		}
 		if sleep(ctx, b.next()) != nil {
 			return cause
@@ -45,8 +45,8 @@ func (r *request) doWithRetry(ctx context.Context, b *backoff) (any, error) {
 	return reply, err
 }
 
-// doWithResend sends the request without backoff. It resends only if the connection was at fault:
-// go-redis discards that connection and the next one may work.
+// doWithResend sends the request without backoff. It resends only if a connection was at fault,
+// ours or a proxy's: that connection is discarded, and the next one may work.
 func (r *request) doWithResend(ctx context.Context) (any, error) {
 	var connErr error // why the connection of an earlier send was unusable
 	idleConns := 0
@@ -160,7 +160,7 @@ func isTransientReply(err error) bool {
 // "upstream failure". Redis begins each of its own with a code in capital letters.
 func isProxyReply(err error) bool {
 	var reply redis.Error
-	if !errors.As(err, &reply) {
+	if !errors.As(err, &reply) || errors.Is(err, redis.Nil) { // Nil is go-redis's own
 		return false
 	}
 	first, _ := utf8.DecodeRuneInString(reply.Error())
