@@ -24,7 +24,7 @@ func ConfigureSentinel(opts *redis.FailoverOptions) {
 	opts.MaxRetries = -1 // none
 	opts.DialerRetries = 1
 
-	dial := opts.Dialer // keep it, because it may add TLS itself
+	dial := opts.Dialer // without a TLSConfig, this may be what adds TLS
 	if dial == nil {
 		dial = new(net.Dialer).DialContext
 	}
