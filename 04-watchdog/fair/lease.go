@@ -30,7 +30,7 @@ type lease struct {
 	// still be executed at any time, overwriting a longer TTL that Redis has confirmed since.
 	maxTrustedTTL time.Duration
 
-	releaseSem     chan struct{} // guards the next three fields; unlike a mutex, waiting can time out
+	releaseSem     chan struct{} // guards the next three; unlike a mutex, waiting can time out
 	releaseReq     *request      // reused, so that it remembers an unknown outcome
 	releaseSettled bool          // Redis has replied to the release
 	releaseErr     error         // the result, once settled

@@ -24,6 +24,7 @@ type node struct {
 	releases    map[string][]chan struct{} // those in progress, by key; each is closed when it ends
 	silentSince time.Time                  // when the first acquire after a timely reply was sent
 	lastAcquire time.Time                  // when the latest one was sent
+	wasLate     bool                       // the latest reply was too late for a split vote
 }
 
 func newNode(rdb redis.UniversalClient) *node {
@@ -44,15 +45,16 @@ func (n *node) recordAcquire() {
 	n.lastAcquire = time.Now()
 }
 
-// recordReply notes that the node has replied to an acquire. A reply that is too late to decide a
-// split vote does not end its silence.
+// recordReply notes that the node has replied to an acquire. That ends its silence, unless its
+// replies keep coming too late to decide a split vote. One late reply may be a new connection's.
 func (n *node) recordReply(latency time.Duration) {
-	if latency >= maxSplitTimeout {
-		return
-	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.silentSince = time.Time{}
+	late := latency >= maxSplitTimeout
+	if !late || !n.wasLate {
+		n.silentSince = time.Time{}
+	}
+	n.wasLate = late
 }
 
 // silence returns for how long the node has owed a timely reply to an acquire.

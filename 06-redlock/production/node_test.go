@@ -38,3 +38,20 @@ func TestNodeSilenceStartsAfterTheLastTimelyReply(t *testing.T) {
 		assert.Equal(t, 2*time.Second, n.silence())
 	})
 }
+
+// One late reply may come from opening a connection.
+func TestNodeIsSilentAfterTwoLateReplies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(nil)
+		isSilentAfter := func(latency time.Duration) bool {
+			n.recordAcquire()
+			time.Sleep(latency)
+			n.recordReply(latency)
+			return n.silence() > 0
+		}
+		assert.False(t, isSilentAfter(maxSplitTimeout))
+		assert.True(t, isSilentAfter(maxSplitTimeout))
+		assert.False(t, isSilentAfter(maxSplitTimeout-time.Millisecond))
+		assert.False(t, isSilentAfter(maxSplitTimeout))
+	})
+}

@@ -27,7 +27,7 @@ type nodeLease struct {
 	// even if it has the key, because the lease's rollback can delete that key at any time.
 	acquireErr error
 
-	releaseBegun bool
+	releaseBegun bool // only the first release gets more time than its caller has
 }
 
 func newNodeLease(untilRelease context.Context, node *node, lease *lease) *nodeLease {

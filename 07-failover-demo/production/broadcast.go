@@ -12,6 +12,15 @@ const (
 	maxSplitTimeout = 500 * time.Millisecond
 )
 
+// hasTimeToRetry reports whether a wait that ends at limit, or with ctx, leaves time for a recent
+// key to turn out to be a leftover, and for another split vote.
+func hasTimeToRetry(ctx context.Context, limit time.Time) bool {
+	if deadline, ok := ctx.Deadline(); ok && deadline.Before(limit) {
+		limit = deadline
+	}
+	return time.Until(limit) > 2*maxSplitTimeout
+}
+
 // A round is one operation in progress on all nodes.
 type round struct {
 	start      time.Time
@@ -19,6 +28,10 @@ type round struct {
 	results    chan nodeResult // receives exactly one result from each node
 	done       []chan struct{} // by node; closed when that node has finished
 	tally      tally
+
+	// Only for an acquire.
+	ttl      time.Duration
+	canRetry bool // the caller has time for further attempts
 }
 
 type nodeResult struct {
@@ -50,12 +63,12 @@ func (r *round) awaitQuorum(ctx context.Context) tally {
 // awaitGrant is like awaitQuorum, but waits only briefly once the vote is split: a quorum has
 // replied, but some of those nodes are busy. Otherwise competing clients would block each other's
 // nodes while they wait for one that is down.
-func (r *round) awaitGrant(ctx context.Context, splitTimeout func() time.Duration) tally {
+func (r *round) awaitGrant(ctx context.Context) tally {
 	r.collect(ctx, tally.availabilityKnown)
 	if r.tally.decided() {
 		return r.tally
 	}
-	ctx, cancel := withRequestTimeout(ctx, splitTimeout())
+	ctx, cancel := withRequestTimeout(ctx, r.splitTimeout())
 	defer cancel()
 	return r.awaitQuorum(ctx)
 }
@@ -69,18 +82,14 @@ func (r *round) splitTimeout() time.Duration {
 			timeout = max(timeout, maxSplitTimeout-r.nodeLeases[i].node.silence())
 		}
 	}
-	return timeout
-}
-
-// splitTimeoutBeforeRetry is splitTimeout for a caller that can try again. If the vote is split
-// with a competing attempt, a retry is quicker than waiting for a node that is much slower than the
-// quorum. An older key may be a leftover, which only that node can outvote.
-func (r *round) splitTimeoutBeforeRetry(ttl time.Duration) time.Duration {
-	if !r.tally.hasRecentKey(ttl) {
-		return r.splitTimeout()
+	// If the vote is split with a competing attempt, a retry is quicker than waiting for a node
+	// that is much slower than the quorum. An older key may be a leftover, which only that node can
+	// outvote.
+	if r.canRetry && r.tally.hasRecentKey(r.ttl) {
+		quorumLatency := time.Since(r.start)
+		return min(timeout, max(minSplitTimeout, 2*quorumLatency))
 	}
-	quorumLatency := time.Since(r.start)
-	return min(r.splitTimeout(), max(minSplitTimeout, 2*quorumLatency))
+	return timeout
 }
 
 // collect adds results to the tally until enough reports true. If ctx is done first, the nodes

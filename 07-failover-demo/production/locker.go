@@ -66,8 +66,7 @@ func (l *Locker) Lock(ctx context.Context, name string, ttl time.Duration) (*Loc
 	state := l.opts.newWaitState()
 	for {
 		started := time.Now()
-		canRetry := time.Until(state.limit) > maxSplitTimeout
-		lock, err := l.attempt(ctx, name, ttl, canRetry)
+		lock, err := l.attempt(ctx, name, ttl, hasTimeToRetry(ctx, state.limit))
 		if err == nil {
 			return lock, nil
 		}

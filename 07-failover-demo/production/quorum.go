@@ -39,11 +39,9 @@ func (q *quorumLease) acquire(ctx context.Context, ttl time.Duration, canRetry b
 	defer cancel()
 
 	round := q.broadcast(func(n *nodeLease) error { return n.acquire(reqCtx, ttl) })
-	splitTimeout := round.splitTimeout
-	if canRetry {
-		splitTimeout = func() time.Duration { return round.splitTimeoutBeforeRetry(ttl) }
-	}
-	err := round.awaitGrant(reqCtx, splitTimeout).acquireResult()
+	round.ttl = ttl
+	round.canRetry = canRetry
+	err := round.awaitGrant(reqCtx).acquireResult()
 	if err == nil {
 		q.fence, err = q.agreeOnFence(ctx)
 	}

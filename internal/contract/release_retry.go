@@ -208,7 +208,7 @@ var releaseRetryCases = []testCase{
 	},
 	{
 		name:        "R4_permanent_error_is_not_retried",
-		description: "Nothing is sent in the background after Redis has refused a release for good.",
+		description: "Nothing is sent in the background after a permanent error.",
 		since:       "03",
 		only:        virtualTime,
 		run: func(t *fixture) {

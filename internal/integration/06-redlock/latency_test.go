@@ -1,6 +1,7 @@
 package redlock_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync/atomic"
@@ -205,7 +206,7 @@ func TestSplitVoteDoesNotWaitForANodeThatIsAlwaysLate(t *testing.T) {
 		f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
 		f.nodes[0].Set(redisKey, otherToken, ttl)
 		lockOtherNames := func() {
-			for i := range 10 {
+			for i := range 20 {
 				noWork := func(context.Context) error { return nil }
 				require.NoError(f, client.Do(ctx, fmt.Sprint("other:", i), ttl, noWork))
 				time.Sleep(100 * time.Millisecond)
@@ -235,6 +236,7 @@ func TestLockRetriesInsteadOfWaitingForASlowNode(t *testing.T) {
 		keyTTL        time.Duration
 		quorumLatency time.Duration
 		options       []redlock.Option
+		timeout       time.Duration
 		wantWait      time.Duration
 	}{
 		"a competing attempt": {keyTTL: ttl, wantWait: fast},
@@ -242,6 +244,7 @@ func TestLockRetriesInsteadOfWaitingForASlowNode(t *testing.T) {
 		"another TTL":         {keyTTL: 2 * ttl, wantWait: slow},
 		"no TTL":              {keyTTL: noTTL, wantWait: slow},
 		"all nodes far away":  {keyTTL: ttl, quorumLatency: 110 * time.Millisecond, wantWait: slow},
+		"a close deadline":    {keyTTL: ttl, timeout: 900 * time.Millisecond, wantWait: slow},
 		"no time to retry": {
 			keyTTL: ttl, options: []redlock.Option{redlock.WithMaxWait(0)}, wantWait: slow,
 		},
@@ -254,6 +257,8 @@ func TestLockRetriesInsteadOfWaitingForASlowNode(t *testing.T) {
 				f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
 				f.nodes[1].Set(redisKey, otherToken, tc.keyTTL)
 
+				ctx, cancel := context.WithTimeout(ctx, cmp.Or(tc.timeout, time.Minute))
+				defer cancel()
 				noWork := func(context.Context) error { return nil }
 				require.NoError(f, client.Do(ctx, "order:1", ttl, noWork))
 				firstRelease := commandTimes(f.History(), "N1", "release")[0]
