@@ -8,6 +8,9 @@ import (
 // backgroundDelay lets a failed Unlock return, and perhaps be repeated, before the retries begin.
 const backgroundDelay = 10 * time.Millisecond
 
+// maxRetryTimeout is the longest that one of those retries waits for a reply.
+const maxRetryTimeout = 8 * time.Second
+
 // release deletes the key if it still holds the token. If it has not succeeded when ctx is done, it
 // continues in the background, because the key would block every client until it expires.
 func (l *lease) release(ctx context.Context) error {
@@ -24,11 +27,13 @@ func (l *lease) releaseInBackground(ctx context.Context) {
 	defer l.inBackground.Store(false)
 	time.Sleep(backgroundDelay)
 
+	// The timeout starts short, for a silent connection, and grows, for a slow one. The queue's
+	// deadline does not shorten it, because each abandoned send keeps its connection for a while.
+	timeout := unlockTimeout
 	attempt := func(ctx context.Context) error {
-		// Give up on a silent connection as soon as Unlock does, but no sooner: each abandoned send
-		// keeps its connection for a while.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlockTimeout)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 		defer cancel()
+		timeout = min(2*timeout, maxRetryTimeout)
 		return l.tryRelease(ctx)
 	}
 	ctx = context.WithoutCancel(ctx)

@@ -87,7 +87,7 @@ func (lock *Lock) Extend(ctx context.Context, ttl time.Duration) error {
 // [ErrExpired] or [ErrStolen] if the lock had been lost, and [ErrReleaseUnconfirmed] if it may
 // have been.
 // After a Redis or context error the key may still exist, and Unlock may be called again. If the
-// error is a timeout or an outage, the release is also retried in the background, for up to 20 s.
+// error is a timeout or an outage, the release is also retried in the background, for about 20 s.
 // After any other result, and on a nil or zero Lock, further calls return [ErrNotHeld].
 //
 // The release has its own timeout of two seconds and is sent even if ctx is already done, so that

@@ -10,7 +10,7 @@ const (
 	// cleanupTimeout is how long a rollback or a failed release is retried in the background.
 	cleanupTimeout = 20 * time.Second
 
-	// maxQueuedRollbacks is the length of a full queue; see join. It bounds an outage's goroutines.
+	// maxQueuedRollbacks is the length of a full queue, which only older entries can join.
 	maxQueuedRollbacks = 1000
 )
 
@@ -21,7 +21,7 @@ type rollbackQueue struct {
 
 	mu     sync.Mutex
 	length int
-	newest time.Time // the start of the latest acquire whose rollback has joined
+	newest time.Time // the latest start of any entry that has joined
 }
 
 func newRollbackQueue() *rollbackQueue {
@@ -60,7 +60,8 @@ func (q *rollbackQueue) runInTurn(
 	}
 }
 
-// join reports whether the queue accepts the rollback of an acquire that began at the given time.
+// join reports whether the queue accepts an entry whose acquire, or last renewal, began at the
+// given time. The limit keeps the goroutines of an outage from growing with its duration.
 //
 // A full queue still accepts one that is older than its newest. When Redis stalls, the earliest
 // acquires reach it and wait for a reply, so their rollbacks arrive after those of the many that

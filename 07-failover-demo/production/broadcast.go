@@ -12,13 +12,17 @@ const (
 	maxSplitTimeout = 500 * time.Millisecond
 )
 
+// backlogSplitTimeout replaces maxSplitTimeout for a node that must first finish an abandoned
+// attempt's acquire and release.
+const backlogSplitTimeout = 3 * maxSplitTimeout
+
 // hasTimeToRetry reports whether a wait that ends at limit, or with ctx, leaves time for a recent
 // key to turn out to be a leftover, and for another split vote.
 func hasTimeToRetry(ctx context.Context, limit time.Time) bool {
 	if deadline, ok := ctx.Deadline(); ok && deadline.Before(limit) {
 		limit = deadline
 	}
-	return time.Until(limit) > 2*maxSplitTimeout
+	return time.Until(limit) > maxSplitTimeout+backlogSplitTimeout
 }
 
 // A round is one operation in progress on all nodes.
@@ -31,7 +35,7 @@ type round struct {
 
 	// Only for an acquire.
 	ttl      time.Duration
-	canRetry bool // the caller has time for further attempts
+	canRetry bool // the call began with time for further attempts
 }
 
 type nodeResult struct {
@@ -79,7 +83,7 @@ func (r *round) splitTimeout() time.Duration {
 	timeout := minSplitTimeout
 	for i, err := range r.tally {
 		if errors.Is(err, errPending) {
-			timeout = max(timeout, maxSplitTimeout-r.nodeLeases[i].node.silence())
+			timeout = max(timeout, r.patienceWith(r.nodeLeases[i]))
 		}
 	}
 	// If the vote is split with a competing attempt, a retry is quicker than waiting for a node
@@ -90,6 +94,14 @@ func (r *round) splitTimeout() time.Duration {
 		return min(timeout, max(minSplitTimeout, 2*quorumLatency))
 	}
 	return timeout
+}
+
+// patienceWith returns how long a split vote may wait for one pending node.
+func (r *round) patienceWith(n *nodeLease) time.Duration {
+	if r.canRetry && len(n.earlierReleases) > 0 {
+		return backlogSplitTimeout - n.node.silence()
+	}
+	return maxSplitTimeout - n.node.silence()
 }
 
 // collect adds results to the tally until enough reports true. If ctx is done first, the nodes

@@ -52,16 +52,16 @@
 //     TTL is certain not to cost a node its key.
 //   - The winner of a contended lock may have a bare majority, and then tolerates no failure of
 //     those nodes for as long as it holds the lock.
-//   - After a split vote, an attempt waits at most 500 ms for the remaining nodes. A slower node
+//   - After a split vote, an attempt gives the remaining nodes 500 ms to reply. A slower node
 //     cannot outvote a leftover key, which then blocks the lock until it expires.
-//   - Lock retries a split vote with a competing attempt sooner. TryLock cannot, so one slow node
-//     slows down a lock for which TryLock calls compete.
+//   - If it may wait for over two seconds, Lock retries a split vote with a competing attempt
+//     sooner. Other calls cannot, so one slow node slows down a lock for which they compete.
 //   - While a node hangs, each acquisition leaves goroutines waiting for it for several seconds.
 //   - The lock is not reentrant: a nested Lock of the same name waits for itself.
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
 //     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback
 //     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
-//   - A release that times out is retried in the background for up to 20 s, while the process runs.
+//   - A release that times out is retried in the background for about 20 s, while the process runs.
 //   - Each connection that has gone silent costs one timeout, so many of them fail a call or lose
 //     the lock.
 //   - A release that is resent, and no longer finds its token, cannot tell whether the lock had

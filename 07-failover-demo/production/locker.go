@@ -64,9 +64,10 @@ func (l *Locker) Lock(ctx context.Context, name string, ttl time.Duration) (*Loc
 	}
 	backoff := l.opts.newBackoff()
 	state := l.opts.newWaitState()
+	canRetry := hasTimeToRetry(ctx, state.limit)
 	for {
 		started := time.Now()
-		lock, err := l.attempt(ctx, name, ttl, hasTimeToRetry(ctx, state.limit))
+		lock, err := l.attempt(ctx, name, ttl, canRetry)
 		if err == nil {
 			return lock, nil
 		}

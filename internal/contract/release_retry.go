@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -34,12 +35,12 @@ var releaseRetryCases = []testCase{
 		},
 	},
 	{
-		name:        "C12_each_silent_connection_costs_two_seconds",
-		description: "The retries do not wait for go-redis's ReadTimeout.",
+		name:        "C12_retries_skip_further_silent_connections",
+		description: "The first retries do not wait for go-redis's ReadTimeout.",
 		since:       "03",
 		only:        virtualTime,
 		run: func(t *fixture) {
-			const silent = 4
+			const silent = 3
 			a := t.newClient("A", contextTimeouts)
 			if t.Number() >= "04" {
 				a = t.newClient("B") // it needs no settings
@@ -49,7 +50,7 @@ var releaseRetryCases = []testCase{
 				a.DeliverLate(resp.Releases)
 			}
 			assertUnknownOutcome(t, lock.Unlock(ctx))
-			t.advanceTo(silent*2*time.Second + maxBackoff)
+			t.advanceTo((2+2+4)*time.Second + maxBackoff)
 			assert.Zero(t, t.server.TTL(redisKey), "the key was left behind")
 		},
 	},
@@ -66,6 +67,28 @@ var releaseRetryCases = []testCase{
 				assert.NoError(t, lock.Unlock(ctx))
 				t.advance(time.Minute)
 			})
+		},
+	},
+	{
+		name: "C12_retries_allow_for_a_slow_link",
+		description: "Connecting takes longer than Unlock waits, and each timeout closes the new " +
+			"connection. A later retry waits long enough.",
+		since: "03",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A", contextTimeouts)
+			lock := a.mustAcquire(key)
+			a.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+				select {
+				case <-time.After(5 * time.Second):
+					return next(ctx, cmd)
+				case <-ctx.Done():
+					return ctx.Err()
+				}
+			})
+			assertUnknownOutcome(t, lock.Unlock(ctx))
+			t.advanceTo(15 * time.Second)
+			assert.Zero(t, t.server.TTL(redisKey), "the key was left behind")
 		},
 	},
 	{
@@ -130,7 +153,7 @@ var releaseRetryCases = []testCase{
 				go lock.Unlock(ctx)
 				t.advance(100 * time.Millisecond)
 			}
-			// go-redis keeps an abandoned send's connection for 5 s, and there is one every 2 s.
+			// go-redis keeps an abandoned send's connection for 5 s, and sends are 2 s apart.
 			for t.advanceTo(7 * time.Second); t.now() < time.Minute; t.advance(time.Second) {
 				require.LessOrEqual(t, inFlight.Load(), int32(3), "at %v", t.now())
 			}

@@ -244,7 +244,7 @@ func TestLockRetriesInsteadOfWaitingForASlowNode(t *testing.T) {
 		"another TTL":         {keyTTL: 2 * ttl, wantWait: slow},
 		"no TTL":              {keyTTL: noTTL, wantWait: slow},
 		"all nodes far away":  {keyTTL: ttl, quorumLatency: 110 * time.Millisecond, wantWait: slow},
-		"a close deadline":    {keyTTL: ttl, timeout: 900 * time.Millisecond, wantWait: slow},
+		"a close deadline":    {keyTTL: ttl, timeout: 1900 * time.Millisecond, wantWait: slow},
 		"no time to retry": {
 			keyTTL: ttl, options: []redlock.Option{redlock.WithMaxWait(0)}, wantWait: slow,
 		},
@@ -264,6 +264,26 @@ func TestLockRetriesInsteadOfWaitingForASlowNode(t *testing.T) {
 				firstRelease := commandTimes(f.History(), "N1", "release")[0]
 				require.InDelta(f, tc.wantWait, firstRelease, float64(instant))
 			})
+		})
+	}
+}
+
+// Lock mistakes a new leftover key for a competing attempt's, and gives up on the distant N3. Its
+// next attempts queue behind that acquire and its release, and must still get N3's vote.
+func TestLockOutvotesARecentLeftover(t *testing.T) {
+	for _, roundTrip := range []time.Duration{100, 200, 300, 400, 450} {
+		withNodes(t, 3, func(f *fixture) {
+			client := f.newClient("A")
+			client.links[2].Redis().AddHook(sim.Delay(roundTrip * time.Millisecond))
+			require.NoError(f, client.links[2].Redis().Ping(ctx).Err())
+			f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
+			f.nodes[0].Set(redisKey, otherToken, ttl)
+
+			ctx, cancel := context.WithTimeout(ctx, 2100*time.Millisecond)
+			defer cancel()
+			lock, err := client.Lock(ctx, "order:1", ttl)
+			require.NoError(f, err, "at %d ms", roundTrip)
+			require.NoError(f, lock.Unlock(context.WithoutCancel(ctx)))
 		})
 	}
 }
