@@ -1,7 +1,6 @@
 package redlock_test
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"sync/atomic"
@@ -244,6 +243,7 @@ func TestLockRetriesInsteadOfWaitingForASlowNode(t *testing.T) {
 		"another TTL":         {keyTTL: 2 * ttl, wantWait: slow},
 		"no TTL":              {keyTTL: noTTL, wantWait: slow},
 		"all nodes far away":  {keyTTL: ttl, quorumLatency: 110 * time.Millisecond, wantWait: slow},
+		"a distant deadline":  {keyTTL: ttl, timeout: time.Minute, wantWait: fast},
 		"a close deadline":    {keyTTL: ttl, timeout: 1900 * time.Millisecond, wantWait: slow},
 		"no time to retry": {
 			keyTTL: ttl, options: []redlock.Option{redlock.WithMaxWait(0)}, wantWait: slow,
@@ -257,8 +257,12 @@ func TestLockRetriesInsteadOfWaitingForASlowNode(t *testing.T) {
 				f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
 				f.nodes[1].Set(redisKey, otherToken, tc.keyTTL)
 
-				ctx, cancel := context.WithTimeout(ctx, cmp.Or(tc.timeout, time.Minute))
-				defer cancel()
+				ctx := ctx
+				if tc.timeout > 0 {
+					var cancel context.CancelFunc
+					ctx, cancel = context.WithTimeout(ctx, tc.timeout)
+					defer cancel()
+				}
 				noWork := func(context.Context) error { return nil }
 				require.NoError(f, client.Do(ctx, "order:1", ttl, noWork))
 				firstRelease := commandTimes(f.History(), "N1", "release")[0]

@@ -46,6 +46,12 @@ func TestReleaseAfterASlowAcquireGetsItsFullTime(t *testing.T) {
 	})
 }
 
+// A deferred call may run after New has failed.
+func TestWaitForReleasesOnANilLocker(t *testing.T) {
+	var locker *redlock.Locker
+	require.NoError(t, locker.WaitForReleases(ctx))
+}
+
 func TestWaitForReleasesIsBoundedByItsContext(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
