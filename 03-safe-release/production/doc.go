@@ -23,14 +23,14 @@
 //   - Work that outlives the TTL is not protected, and only Unlock reports it. The TTL may even
 //     have run out by the time that a slow reply reaches TryLock.
 //   - While Redis hangs, calls can outlast their context by the client's ReadTimeout.
-//     ContextTimeoutEnabled makes go-redis honor deadlines, but not cancellation. Without it, a
-//     repeated Unlock can also time out behind a background retry that gets no reply.
+//     ContextTimeoutEnabled makes go-redis honor deadlines, but not cancellation.
 //   - A failover to a replica that has not received the key loses the lock.
 //   - The lock is not reentrant: a nested Lock of the same name waits for itself.
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
 //     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback
 //     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
 //   - A release that times out is retried in the background for about 20 s, while the process runs.
+//     A repeated Unlock waits for the retry in progress, and can time out behind it.
 //   - Each connection that has gone silent costs one timeout, so many of them fail a call.
 //   - A release that is resent, and no longer finds its token, cannot tell whether the lock had
 //     been lost. Unlock then returns [ErrReleaseUnconfirmed], or [ErrNotHeld] after the deadline.

@@ -55,6 +55,7 @@
 //     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback
 //     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
 //   - A release that times out is retried in the background for about 20 s, while the process runs.
+//     A repeated Unlock waits for the retry in progress, and can time out behind it.
 //   - Each connection that has gone silent costs one timeout, so many of them fail a call or lose
 //     the lock.
 //   - A release that is resent, and no longer finds its token, cannot tell whether the lock had

@@ -10,7 +10,7 @@ const (
 	// cleanupTimeout is how long a rollback or a failed release is retried in the background.
 	cleanupTimeout = 20 * time.Second
 
-	// maxQueuedRollbacks is the length of a full queue, which only older entries can join.
+	// maxQueuedRollbacks is the length from which the queue counts as full; see join.
 	maxQueuedRollbacks = 1000
 )
 

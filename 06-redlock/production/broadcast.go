@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The bounds of the wait for the remaining nodes after a split vote.
+// The usual bounds of the wait for the remaining nodes after a split vote.
 const (
 	minSplitTimeout = 50 * time.Millisecond
 	maxSplitTimeout = 500 * time.Millisecond
