@@ -59,7 +59,7 @@ func TestPausedHolderKeepsTheLowerToken(t *testing.T) {
 }
 
 func TestFenceScriptFixedMatchesChapter07(t *testing.T) {
-	source, err := os.ReadFile("../../07-failover-demo/lock.go")
+	source, err := os.ReadFile("../../../07-failover-demo/lock.go")
 	require.NoError(t, err)
 	assert.Contains(t, string(source), fenceScriptFixed)
 }

@@ -168,7 +168,7 @@ func TestMarkerExpiresByItself(t *testing.T) {
 
 // The page tells the reader to change the prefix in one place.
 func TestKeyPrefixAppearsOnce(t *testing.T) {
-	files, err := filepath.Glob("../../0*/lock.go")
+	files, err := filepath.Glob("../../../0*/lock.go")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
 	for _, file := range files {
