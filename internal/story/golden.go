@@ -22,7 +22,7 @@ import (
 //
 // Each scenario has an entry that starts with its "$ go test" command. The limits come last, below
 // a heading. The whole file is generated: to rebuild it, delete it and run go test -accept.
-const goldenFile = "testdata/races.txt"
+const goldenFile = "testdata/timelines.txt"
 
 var limitsHeading = "── Limits " + strings.Repeat("─", 70) + "\n\n"
 

@@ -32,7 +32,7 @@ func newFixture(t *testing.T) *fixture {
 		"03-three/production/options.go": "package three\n\ntype Option int\n",
 		"03-three/production/lock_test.go": "package three_test\n\n" +
 			"import \"example.com/redislock/03-three/production\"\n",
-		"03-three/production/race_test.go": "package three_test\n",
+		"03-three/production/scenarios_test.go": "package three_test\n",
 
 		settingsFile: "package production\n\nfunc ConfigureRedlockNode() { opts.DialerRetries = 7 }\n",
 
@@ -84,7 +84,7 @@ func TestFirstCopy(t *testing.T) {
 		"package mine_test\n\nimport three \"example.com/shop/internal/lock\"\n")
 	assert.Contains(t, f.read("smoke_test.go"), "New(nodes)")
 	assert.Contains(t, f.read("smoke_test.go"), "\topts.DialerRetries = 7\n")
-	assert.NoFileExists(t, f.path("race_test.go"))
+	assert.NoFileExists(t, f.path("scenarios_test.go"))
 	assert.Equal(t, "MIT License\n", f.read("LICENSE.redislock"))
 	assert.Equal(t, "the user's licence", f.read("LICENSE"))
 	assert.Contains(t, out, "  go mod tidy\n  go test ./internal/lock\n")

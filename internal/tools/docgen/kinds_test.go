@@ -53,8 +53,8 @@ func TestMatrix(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, `| Scenario | mutex | [01](../01-one) | [02](../02-two) | Violation |
 | --- | --- | --- | --- | --- |
-| [Mutex](../01-one/race_test.go#L7) | ✗ | ✓ |  | two holders |
-| [Late DEL](../01-one/race_test.go#L3) |  | ✗ | ✓ | stuck |
+| [Mutex](../01-one/scenarios_test.go#L7) | ✗ | ✓ |  | two holders |
+| [Late DEL](../01-one/scenarios_test.go#L3) |  | ✗ | ✓ | stuck |
 `, got)
 }
 

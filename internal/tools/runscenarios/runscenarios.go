@@ -1,6 +1,6 @@
 // Package runscenarios implements the reader's commands that print timelines. A scenario is a test
 // that plays out one failure, and its timeline shows step by step what each client did. Every
-// chapter keeps a copy of its timelines in testdata/races.txt.
+// chapter keeps a copy of its timelines in testdata/timelines.txt.
 package runscenarios
 
 import (

@@ -18,7 +18,7 @@ import (
 )
 
 func recordedTimelines(t *testing.T, r *repo.Repo, ch repo.Chapter) string {
-	return repotest.ReadFile(t, r.Path(ch.Dir+"/testdata/races.txt"))
+	return repotest.ReadFile(t, r.Path(ch.Dir+"/testdata/timelines.txt"))
 }
 
 func tour(t *testing.T, r *repo.Repo, chapters ...string) string {

@@ -78,7 +78,7 @@ fi
 started=
 for chapter; do
   position=${chapter#0}
-  if ! timelines=$(ls "0$position"-*/testdata/races.txt 2>/dev/null); then
+  if ! timelines=$(ls "0$position"-*/testdata/timelines.txt 2>/dev/null); then
     echo "there is no chapter \"$chapter\"; choose from$chapters" >&2
     exit 1
   fi

@@ -14,7 +14,7 @@ var twoChapters = gosource.Files{
 	"go.mod":         "module example.com/redislock\n",
 	"01-one/lock.go": "package one\n\nfunc New() int { return 1 }\n",
 	"02-two/lock.go": "package two\n\nfunc New() int { return 2 }\n",
-	"01-one/race_test.go": `package one_test
+	"01-one/scenarios_test.go": `package one_test
 
 func TestLateDel(t *testing.T) {
 	story.Run(t, story.Scenario{KnownLimit: true})
