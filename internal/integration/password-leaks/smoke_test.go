@@ -56,7 +56,7 @@ func buildSmokeTest(t *testing.T) string {
 	}
 	binary := filepath.Join(module, "lock.test")
 	dest := filepath.Join(module, "lock")
-	runGo("run", "-C", repoRoot, "./internal/gen", "lift", "04", dest, "lock")
+	runGo("run", "-C", repoRoot, "./internal/tools/maketargets", "lift", "04", dest, "lock")
 	runGo("test", "-C", module, "-c", "-o", binary, "./lock")
 	return binary
 }

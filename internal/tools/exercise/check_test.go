@@ -26,7 +26,7 @@ type candidate struct {
 
 func TestJudges(t *testing.T) {
 	if os.Getenv("REDISLOCK_LONG") == "" {
-		t.Skip("slow; run it with: go run ./internal/gen exercises")
+		t.Skip("slow; run it with: go run ./internal/tools/maketargets exercises")
 	}
 	scratch := scratchRepo(t)
 	var packages []string

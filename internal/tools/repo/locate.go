@@ -21,7 +21,7 @@ func Current() (*Repo, error) {
 }
 
 // CurrentOrCompiled is like [Current], but falls back to the source that this program was compiled
-// from. After "go run example.com/redislock/internal/gen@version" that is in the module cache.
+// from. After "go run IMPORT-PATH@version" that is in the module cache.
 func CurrentOrCompiled() (*Repo, error) {
 	if r, err := Current(); err == nil {
 		return r, nil
@@ -65,16 +65,17 @@ func InModuleCache(dir string) bool {
 
 // NeedsCheckoutError explains how to get a writable copy of the repository.
 func NeedsCheckoutError() error {
-	gen := "./internal/gen"
+	const dir = "/internal/tools/maketargets"
+	program := "." + dir
 	if info, ok := debug.ReadBuildInfo(); ok {
 		version := info.Main.Version
 		if strings.HasPrefix(version, "v") && !strings.Contains(version, "+") {
-			gen = info.Main.Path + "/internal/gen@" + version
+			program = info.Main.Path + dir + "@" + version
 		}
 	}
 	return fmt.Errorf(`this command must run in a writable copy of the repository.
 Clone it, or copy it from Go's module cache:
-  go run %s copy`, gen)
+  go run %s copy`, program)
 }
 
 // Copy copies the repository to ./redislock, or to ~/redislock if the working directory is in the

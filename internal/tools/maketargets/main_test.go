@@ -18,17 +18,17 @@ import (
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
-// TestMain turns the test binary into the program itself when genCommand starts it.
+// TestMain turns the test binary into the program itself when selfCommand starts it.
 func TestMain(m *testing.M) {
-	if os.Getenv("TEST_IS_GEN") != "" {
+	if os.Getenv("TEST_RUNS_MAIN") != "" {
 		main()
 		return
 	}
 	m.Run()
 }
 
-// genCommand returns a command that runs the program in a process of its own.
-func genCommand(t *testing.T, args ...string) *exec.Cmd {
+// selfCommand returns a command that runs the program in a process of its own.
+func selfCommand(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows cannot send signals")
@@ -36,7 +36,7 @@ func genCommand(t *testing.T, args ...string) *exec.Cmd {
 	self, err := os.Executable()
 	require.NoError(t, err)
 	cmd := exec.Command(self, args...)
-	cmd.Env = append(os.Environ(), "TEST_IS_GEN=1")
+	cmd.Env = append(os.Environ(), "TEST_RUNS_MAIN=1")
 	return cmd
 }
 
@@ -71,7 +71,7 @@ func TestWithoutAClone(t *testing.T) {
 	root := repotest.Real(t).Root
 	t.Chdir(t.TempDir())
 
-	require.ErrorContains(t, run([]string{"break", "03"}), "go run ./internal/gen copy")
+	require.ErrorContains(t, run([]string{"break", "03"}), "go run ./internal/tools/maketargets copy")
 
 	lift, err := findCommand("lift")
 	require.NoError(t, err)
@@ -93,7 +93,7 @@ func TestSignalRemovesTempDir(t *testing.T) {
 
 	for _, signal := range []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGPIPE} {
 		r, tmp := repotest.New(t, nil), t.TempDir()
-		cmd := genCommand(t, "explore")
+		cmd := selfCommand(t, "explore")
 		cmd.Dir = r.Root
 		cmd.Env = append(cmd.Env, "TMPDIR="+tmp)
 		require.NoError(t, cmd.Start())
@@ -117,7 +117,7 @@ func TestDiffToleratesAClosedPipe(t *testing.T) {
 	defer writer.Close()
 	require.NoError(t, reader.Close())
 
-	cmd := genCommand(t, "diff", "04")
+	cmd := selfCommand(t, "diff", "04")
 	cmd.Stdout = writer
 	assert.NoError(t, cmd.Run())
 }

@@ -1,7 +1,7 @@
-// Gen is the program behind most make targets, not only "make gen". It parses the command line
-// (make_targets.go) and leaves the work to the packages in internal/tools.
+// Maketargets is the program behind most make targets. It parses the command line (commands.go) and
+// leaves the work to the packages beside it.
 //
-// Run "go run ./internal/gen help" for the list of commands.
+// Run "go run ./internal/tools/maketargets help" for the list of commands.
 package main
 
 import (
@@ -61,7 +61,7 @@ func findCommand(name string) (command, error) {
 }
 
 func usage() string {
-	lines := []string{"usage: go run ./internal/gen [COMMAND]", ""}
+	lines := []string{"usage: go run ./internal/tools/maketargets [COMMAND]", ""}
 	for _, c := range commands {
 		lines = append(lines, fmt.Sprintf("  %-27s%s", c.name+" "+c.args, c.summary))
 	}

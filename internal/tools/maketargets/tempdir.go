@@ -9,7 +9,7 @@ import (
 // withTempDir runs fn with a private temporary directory for this process and its children. The
 // directory is removed even after Ctrl-C or a closed pager, when deferred calls do not run.
 func withTempDir(fn func() error) error {
-	dir, err := os.MkdirTemp("", "redislock-gen-")
+	dir, err := os.MkdirTemp("", "redislock-make-")
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,7 @@
 package main
 
-// This program also runs without a clone, as "go run example.com/redislock/internal/gen@version".
-// Each command chooses one of the functions below to say what it needs in that case.
+// This program also runs without a clone, as "go run IMPORT-PATH@version". Each command chooses one
+// of the functions below to say what it needs in that case.
 
 import (
 	"errors"
