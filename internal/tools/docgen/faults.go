@@ -88,9 +88,10 @@ func (index faultIndex) addTests(r *repo.Repo, p page) error {
 	return nil
 }
 
-// packageLabel returns a short name for a file's package, such as "03" or "realredis".
+// packageLabel returns a short name for a file's package, such as "03" or "realservers".
 func packageLabel(file string) string {
-	dir := strings.TrimPrefix(path.Dir(file), "internal/integration/")
+	dir := strings.TrimPrefix(path.Dir(file), "internal/")
+	dir = strings.TrimPrefix(dir, "cornercases/")
 	return chapterDir.ReplaceAllString(dir, "$1")
 }
 

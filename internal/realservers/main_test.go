@@ -1,6 +1,4 @@
-// Package realredis_test covers behaviour that needs a real Redis: ACLs, eviction, split brain,
-// a Ring client, hung and crashed servers, and load.
-package realredis_test
+package realservers_test
 
 import (
 	"context"

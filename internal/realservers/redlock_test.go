@@ -1,4 +1,4 @@
-package realredis_test
+package realservers_test
 
 import (
 	"context"

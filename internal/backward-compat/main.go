@@ -5,8 +5,8 @@
 // The tests in testdata/mixed import released locks, so they compile only in a workspace that has
 // them, which is created in .scratch. This program runs a command on those tests:
 //
-//	go run ./internal/integration/backward-compat go test -v -run TestRollingDeployment
-//	go run ./internal/integration/backward-compat go vet
+//	go run ./internal/backward-compat go test -v -run TestRollingDeployment
+//	go run ./internal/backward-compat go vet
 package main
 
 import (
@@ -19,7 +19,7 @@ import (
 )
 
 // mixedDir has the tests that import both released and current code.
-const mixedDir = "internal/integration/backward-compat/testdata/mixed"
+const mixedDir = "internal/backward-compat/testdata/mixed"
 
 func main() {
 	log.SetFlags(0)
