@@ -1,4 +1,4 @@
-// Package reentrant_test tests how the nested acquisitions of lock 05 share one key, mostly in the
+// Package reentrant_test tests how the nested acquisitions of lock 05 share one key, in the
 // simulator. It also model-checks the chapter's protocol against flawed alternatives.
 package reentrant_test
 

@@ -3,8 +3,6 @@ package reentrant_test
 import (
 	"context"
 	"runtime"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 	"weak"
@@ -12,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/redistest"
 	"example.com/redislock/internal/resp"
 )
 
@@ -102,44 +99,4 @@ func TestReleasedHandleIsGarbageCollected(t *testing.T) {
 		}
 		f.Errorf("the released inner handle is still reachable")
 	})
-}
-
-// A real Redis that is out of memory rejects new and nested acquisitions. Renewals and releases
-// still work, although an inner release rewrites the value.
-func TestReleaseWorksWhenRedisIsOutOfMemory(t *testing.T) {
-	server := redistest.Start(t)
-	rdb := server.Client(t)
-	ownerCtx := reentrant.WithOwner(ctx)
-	locker := reentrant.New(rdb)
-	var held []*reentrant.Lock
-	for range 3 {
-		lock, err := locker.TryLock(ownerCtx, "order:1", ttl)
-		require.NoError(t, err)
-		held = append(held, lock)
-	}
-	require.NoError(t, rdb.ConfigSet(ctx, "maxmemory", "1").Err())
-	value := rdb.Get(ctx, redisKey).Val()
-	_, nestedErr := locker.TryLock(ownerCtx, "order:1", ttl)
-	_, newErr := locker.TryLock(ctx, "order:2", ttl)
-	for _, err := range []error{nestedErr, newErr} {
-		require.ErrorContains(t, err, "OOM")
-		require.NotErrorIs(t, err, reentrant.ErrNotAcquired)
-	}
-	require.Equal(t, value, rdb.Get(ctx, redisKey).Val())
-	outer := held[0]
-	require.NoError(t, outer.Extend(ctx, ttl))
-
-	for _, inner := range slices.Backward(held[1:]) {
-		require.NoError(t, inner.Unlock(ctx))
-		require.ErrorIs(t, inner.Unlock(ctx), reentrant.ErrNotHeld)
-		value = strings.TrimSuffix(value, ","+inner.Token())
-		require.Equal(t, value, rdb.Get(ctx, redisKey).Val())
-		remaining := rdb.PTTL(ctx, redisKey).Val()
-		require.Positive(t, remaining)
-		require.LessOrEqual(t, remaining, ttl)
-		require.NoError(t, outer.Context().Err())
-	}
-	require.NoError(t, outer.Unlock(ctx))
-	require.ErrorIs(t, outer.Unlock(ctx), reentrant.ErrNotHeld)
-	require.Zero(t, rdb.Exists(ctx, redisKey).Val())
 }

@@ -16,23 +16,6 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// The chapters run the suite's load cases at a reduced size. This test runs them in full.
-func TestContractUnderLoad(t *testing.T) {
-	for _, ch := range locks.Packages {
-		t.Run(path.Base(ch.Dir), func(t *testing.T) { contract.RunLoad(t, ch) })
-	}
-}
-
-// The chapters run the renewal stress cases at their smallest size. This test scales them with
-// REDISLOCK_LONG.
-func TestRenewalUnderStress(t *testing.T) {
-	for _, ch := range locks.Packages {
-		if renews := ch.ErrLockLost != nil; renews {
-			t.Run(path.Base(ch.Dir), func(t *testing.T) { contract.RunStress(t, ch) })
-		}
-	}
-}
-
 // The chapters run the conformance suite in the simulator. This test confirms that every lock
 // behaves the same against redis-server.
 func TestContractOnRealRedis(t *testing.T) {

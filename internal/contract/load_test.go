@@ -1,0 +1,34 @@
+package contract_test
+
+import (
+	"path"
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"example.com/redislock/internal/contract"
+	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/sim"
+)
+
+func TestMain(m *testing.M) {
+	sim.TuneProcess()
+	goleak.VerifyTestMain(m)
+}
+
+// The chapters run the suite's load cases at a reduced size. This test runs them in full.
+func TestContractUnderLoad(t *testing.T) {
+	for _, ch := range locks.Packages {
+		t.Run(path.Base(ch.Dir), func(t *testing.T) { contract.RunLoad(t, ch) })
+	}
+}
+
+// The chapters run the renewal stress cases at their smallest size. This test scales them with
+// REDISLOCK_LONG.
+func TestRenewalUnderStress(t *testing.T) {
+	for _, ch := range locks.Packages {
+		if renews := ch.ErrLockLost != nil; renews {
+			t.Run(path.Base(ch.Dir), func(t *testing.T) { contract.RunStress(t, ch) })
+		}
+	}
+}
