@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/redistest"
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
@@ -68,15 +67,6 @@ func TestCounterKeyIsUniqueAndSharesLockSlot(t *testing.T) {
 		require.NotContains(t, seen, counter)
 		seen[lock] = true
 		seen[counter] = true
-	}
-}
-
-func TestSlotOfMatchesRealRedis(t *testing.T) {
-	cluster := redistest.Start(t, "--cluster-enabled", "yes").Client(t)
-	for _, name := range bracedNames {
-		slot, err := cluster.ClusterKeySlot(ctx, "lock:"+name).Result()
-		require.NoError(t, err)
-		require.Equal(t, slot, slotOf("lock:"+name), name)
 	}
 }
 

@@ -1,5 +1,5 @@
-// Package failover_test tests the fencing tokens and the Guard of lock 07, mostly in the
-// simulator. docs/quorum-fencing.md describes the protocol.
+// Package failover_test tests the fencing tokens and the Guard of lock 07, in the simulator.
+// docs/quorum-fencing.md describes the protocol.
 package failover_test
 
 import (
