@@ -538,6 +538,8 @@ func TestGuardRejectsLowerTokens(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, "shipped", value)
 	assert.ErrorIs(t, guard.Write(ctx, name, "cancelled", 9), failover.ErrStale, "reads fence too")
+	_, err = guard.Read(ctx, name, 9)
+	assert.ErrorIs(t, err, failover.ErrStale)
 
 	assert.Error(t, guard.Write(ctx, "order:2", "paid", 0), "tokens start at 1")
 }

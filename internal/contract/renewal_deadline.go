@@ -183,6 +183,7 @@ var deadlineCases = []testCase{
 				assertErrorIsOnly(t, lock.cause(), loss.want)
 				assertErrorIsOnly(t, lock.Extend(ctx, ttl), loss.want)
 				assertErrorIsOnly(t, lock.Unlock(ctx), loss.want)
+				assertErrorIsOnly(t, lock.cause(), loss.want) // Unlock does not replace it
 
 				t.advance(40 * time.Second)
 				assertRedisState(t)

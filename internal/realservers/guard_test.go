@@ -30,6 +30,7 @@ func TestGuardReturnsWhenRedisHangs(t *testing.T) {
 }
 
 // When two holders write concurrently, the value with the higher token always remains.
+// Covers F3 in docs/faults.md.
 func TestGuardKeepsNewerOfConcurrentWrites(t *testing.T) {
 	server := redistest.Start(t)
 	older, newer := failover.NewGuard(server.Client(t)), failover.NewGuard(server.Client(t))

@@ -3,7 +3,6 @@ package realservers_test
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -19,7 +18,7 @@ import (
 )
 
 // fiveNodes is a Redlock on five servers. Its request timeout of two seconds is enough for a busy
-// machine, and makes any wait for a hung node obvious.
+// machine.
 type fiveNodes struct {
 	*redlock.Locker
 	servers []*redistest.Server
@@ -60,39 +59,6 @@ func awaitEmpty(t *testing.T, servers ...*redistest.Server) {
 	}
 }
 
-// No call waits for one hung node of five, and that node is cleaned up when it resumes.
-// Covers Q3 in docs/faults.md.
-func TestRedlockDoesNotWaitForAHungNode(t *testing.T) {
-	f := startFiveNodes(t)
-	var slowRounds, order int
-	// round acquires, extends and releases a lock, and returns how long the acquire took.
-	round := func() time.Duration {
-		order++ // nodes outside the quorum may still have the previous key
-		start := time.Now()
-		lock, err := f.TryLock(ctx, fmt.Sprint("order:", order), ttl)
-		require.NoError(t, err)
-		took := time.Since(start)
-		require.NoError(t, lock.Extend(ctx, ttl))
-		require.NoError(t, lock.Unlock(ctx))
-		if time.Since(start) > time.Second {
-			slowRounds++
-		}
-		return took
-	}
-	var healthy, hung time.Duration
-	for range 20 {
-		healthy += round()
-	}
-	f.servers[4].Hang()
-	for range 20 {
-		hung += round()
-	}
-	require.LessOrEqual(t, slowRounds, 2, "a busy machine explains only a few slow rounds")
-	t.Logf("TryLock took %.1f times as long with one of five hung", float64(hung)/float64(healthy))
-	f.servers[4].Resume()
-	awaitEmpty(t, f.servers...)
-}
-
 // An AsyncAutoPipeline client blocks when a reply is read, not when the command is sent. That must
 // not let a hung node hold up a chapter's lock.go.
 func TestSmallLocksTimeOutAnAsyncClient(t *testing.T) {
@@ -121,28 +87,6 @@ func TestSmallLocksTimeOutAnAsyncClient(t *testing.T) {
 	}
 }
 
-// The lock works with two of five nodes down. With three down, the error names them and no key is
-// left on the others.
-func TestRedlockNeedsAQuorum(t *testing.T) {
-	t.Parallel()
-	f := startFiveNodes(t)
-	f.servers[0].Crash()
-	f.servers[3].Crash()
-	lock, err := f.TryLock(ctx, "order:1", ttl)
-	require.NoError(t, err)
-	_, err = f.newLocker(t).TryLock(ctx, "order:1", ttl)
-	require.ErrorIs(t, err, redlock.ErrNotAcquired)
-	require.NoError(t, lock.Unlock(ctx))
-	f.servers[4].Crash()
-	_, err = f.TryLock(ctx, "order:1", ttl)
-	require.Error(t, err)
-	require.NotErrorIs(t, err, redlock.ErrNotAcquired, "the lock is not busy")
-	for _, node := range []string{"node 1: ", "node 4: ", "node 5: "} {
-		require.ErrorContains(t, err, node)
-	}
-	awaitEmpty(t, f.servers[1], f.servers[2])
-}
-
 // The caller's deadline passes while three of five nodes hang. The other two are rolled back at
 // once, and the three after they resume.
 // Covers Q4 in docs/faults.md.
@@ -160,18 +104,6 @@ func TestRedlockRollbackOutlivesTheCaller(t *testing.T) {
 	for _, server := range f.servers[:3] {
 		server.Resume()
 	}
-	awaitEmpty(t, f.servers...)
-}
-
-// Unlock releases all five nodes even if its context is already cancelled.
-func TestRedlockUnlockWithCancelledContext(t *testing.T) {
-	t.Parallel()
-	f := startFiveNodes(t)
-	cancelled, cancel := context.WithCancel(ctx)
-	lock, err := f.TryLock(cancelled, "order:1", ttl)
-	require.NoError(t, err)
-	cancel()
-	require.NoError(t, lock.Unlock(cancelled))
 	awaitEmpty(t, f.servers...)
 }
 

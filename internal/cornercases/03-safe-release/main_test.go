@@ -1,5 +1,5 @@
 // Package saferelease_test model-checks lock 03 and tests its corner cases in the simulator:
-// expiry, go-redis hooks, concurrent releases and rollback.
+// expiry, concurrent releases and rollback.
 package saferelease_test
 
 import (

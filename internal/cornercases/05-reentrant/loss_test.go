@@ -28,20 +28,6 @@ func TestLossCancelsAllHandles(t *testing.T) {
 	})
 }
 
-// An Unlock right after a loss does not replace the context's cause.
-func TestUnlockKeepsTheCauseOfALoss(t *testing.T) {
-	withOuterLock(t, func(f *fixture) {
-		for range 50 {
-			lock, err := f.locker.TryLock(f.ownerCtx, "order:2", ttl)
-			require.NoError(f, err)
-			f.node.Delete("lock:order:2")
-			require.ErrorIs(f, lock.Extend(ctx, ttl), reentrant.ErrExpired)
-			require.ErrorIs(f, lock.Unlock(ctx), reentrant.ErrExpired)
-			requireLost(f, lock, reentrant.ErrExpired)
-		}
-	})
-}
-
 // The key is lost and the same owner acquires it again. The stale handles can neither release nor
 // extend the new acquisition, and their next renewal detects the loss.
 // Covers R5, F4 in docs/faults.md.

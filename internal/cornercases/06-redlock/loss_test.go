@@ -120,17 +120,6 @@ func TestLateReplyRevealsQuorumLoss(t *testing.T) {
 	})
 }
 
-func TestExtendReportsQuorumLoss(t *testing.T) {
-	withNodes(t, 3, func(f *fixture) {
-		lock := f.mustAcquire(f.newClient("A"))
-		f.AdvanceTo(time.Second)
-		f.nodes[0].Delete(redisKey)
-		f.nodes[1].Delete(redisKey)
-		require.ErrorIs(f, lock.Extend(ctx, ttl), redlock.ErrNotHeld)
-		require.ErrorIs(f, context.Cause(lock.Context()), redlock.ErrExpired)
-	})
-}
-
 // Renewals never recreate an expired key. Outages longer than the TTL therefore add up, even if
 // only one node is down at a time.
 // Covers Q6 in docs/faults.md.

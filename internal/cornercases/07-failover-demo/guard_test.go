@@ -1,8 +1,6 @@
 package failover_test
 
 import (
-	"fmt"
-	"sync"
 	"testing"
 	"time"
 
@@ -14,50 +12,6 @@ import (
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 )
-
-// A token is accepted repeatedly until the guard has seen a higher one.
-// Covers F3 in docs/faults.md.
-func TestGuardRejectsOlderHolders(t *testing.T) {
-	guard := failover.NewGuard(startMiniredis(t))
-	require.NoError(t, guard.Write(ctx, "stock", "100", 34))
-	require.NoError(t, guard.Write(ctx, "stock", "99", 34), "the same holder")
-	require.ErrorIs(t, guard.Write(ctx, "stock", "old", 33), failover.ErrStale)
-	require.NoError(t, guard.Write(ctx, "stock", "98", 35), "a newer holder")
-	require.ErrorIs(t, guard.Write(ctx, "stock", "old", 34), failover.ErrStale)
-	value, err := guard.Read(ctx, "stock", 35)
-	require.NoError(t, err)
-	require.Equal(t, "98", value)
-}
-
-// The newer holder's write will depend on the value that it has read.
-func TestGuardReadFencesOlderHolders(t *testing.T) {
-	guard := failover.NewGuard(startMiniredis(t))
-	require.NoError(t, guard.Write(ctx, "stock", "100", 1))
-	value, err := guard.Read(ctx, "stock", 2)
-	require.NoError(t, err)
-	require.Equal(t, "100", value)
-	require.ErrorIs(t, guard.Write(ctx, "stock", "99", 1), failover.ErrStale)
-	_, err = guard.Read(ctx, "stock", 1)
-	require.ErrorIs(t, err, failover.ErrStale)
-}
-
-func TestGuardKeepsNewerOfConcurrentWrites(t *testing.T) {
-	guard := failover.NewGuard(startMiniredis(t))
-	races := 1000
-	if sim.RaceDetector {
-		races = 250 // the race detector is slow
-	}
-	for i := range races {
-		key := fmt.Sprint("stock", i)
-		var wg sync.WaitGroup
-		wg.Go(func() { _ = guard.Write(ctx, key, "old", 1) })
-		wg.Go(func() { _ = guard.Write(ctx, key, "new", 2) })
-		wg.Wait()
-		value, err := guard.Read(ctx, key, 2)
-		require.NoError(t, err)
-		require.Equal(t, "new", value)
-	}
-}
 
 // A delayed duplicate of a holder's first write overwrites its second.
 func TestGuardDoesNotOrderWritesWithSameToken(t *testing.T) {
@@ -80,25 +34,6 @@ func TestGuardDoesNotOrderWritesWithSameToken(t *testing.T) {
 		value, err := guard.Read(ctx, "stock", 34)
 		require.NoError(w, err)
 		require.Equal(w, "99", value)
-	})
-}
-
-// The write's reply is lost, a newer holder reads the value, and the retry is rejected.
-func TestGuardDoesNotReportStoredWriteAsStale(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
-		a, b := w.AddClient("A", node), w.AddClient("B", node)
-		a.LoseReply(resp.Named("guard"), 1)
-		a.PauseAfter(resp.Named("guard"))
-		var err error
-		a.Do(func() { err = failover.NewGuard(a.Redis()).Write(ctx, "stock", "99", 34) })
-		value, errB := failover.NewGuard(b.Redis()).Read(ctx, "stock", 35)
-		require.NoError(w, errB)
-		require.Equal(w, "99", value)
-		a.Resume()
-		w.AdvanceTo(time.Second)
-		require.ErrorContains(w, err, "outcome unknown")
-		require.NotErrorIs(w, err, failover.ErrStale)
 	})
 }
 

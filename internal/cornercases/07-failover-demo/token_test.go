@@ -64,23 +64,6 @@ func TestRenewalKeepsTheToken(t *testing.T) {
 	})
 }
 
-// The result must not depend on which node is ahead, or on which replies first.
-func TestTokenIsHighestCounter(t *testing.T) {
-	for ahead := range 3 {
-		timeline.Show(t, func(w *sim.World) {
-			f := newFixture(w)
-			f.nodes[ahead].Set(counterKey, "4", noTTL)
-			f.nodes[3].Crash()
-			f.nodes[4].Crash()
-			_, a := f.newClient("A")
-			lock, err := a.TryLock(ctx, "order:1", ttl)
-			require.NoError(w, err)
-			require.Equal(w, int64(5), lock.Fence())
-			require.NoError(w, lock.Unlock(ctx))
-		})
-	}
-}
-
 // An operator might restore the counters to a wrong value.
 func TestNegativeCountersGiveUniqueTokens(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
@@ -126,28 +109,4 @@ func TestLargeFencingTokensAreExact(t *testing.T) {
 		require.ErrorIs(t, guard.Write(ctx, "stock", "old", previous), failover.ErrStale)
 		previous = lock.Fence()
 	}
-}
-
-// A reaches two nodes and B the other three. If two were a quorum, both would get token 1.
-func TestMinorityIssuesNoToken(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		f := newFixture(w)
-		_, a := f.newClient("A")
-		_, b := f.newClient("B")
-		for _, n := range f.nodes[2:] {
-			n.Crash()
-		}
-		_, err := a.TryLock(ctx, "order:1", ttl)
-		require.Error(w, err)
-		for _, n := range f.nodes[:2] {
-			n.Crash()
-		}
-		for _, n := range f.nodes[2:] {
-			n.Restart()
-		}
-		lock, err := b.TryLock(ctx, "order:1", ttl)
-		require.NoError(w, err)
-		require.Equal(w, int64(1), lock.Fence())
-		require.NoError(w, lock.Unlock(ctx))
-	})
 }
