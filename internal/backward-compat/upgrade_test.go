@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/testenv"
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 )
@@ -27,16 +28,10 @@ const withProduction = "c1459f7"
 // release that no longer finds its token.
 const corrected = "^(TestUnlockSurvivesLostReply|TestReentryReleaseIsIdempotent)$"
 
-func skipUnlessLong(t *testing.T) {
-	if os.Getenv("REDISLOCK_LONG") == "" {
-		t.Skip("slow: set REDISLOCK_LONG=1")
-	}
-}
-
 // The released tests are external tests that import example.com/redislock/NN-chapter. In the
 // workspace that is the current code, so they run against it as they are, beside their testdata.
 func TestReleasedTestsPass(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	root := rootWithHistory(t)
 	work, err := workspace(root)
@@ -70,7 +65,7 @@ func goTest(t *testing.T, work, commit, dir string, files ...string) {
 // An exercise that the release's make exercise created, and that was solved with the release's
 // code, passes the current judge. Package exercise tests those begun at earlier releases.
 func TestReleasedExercisesAreJudged(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	root := rootWithHistory(t)
 	release := t.TempDir()
@@ -97,7 +92,7 @@ func TestReleasedExercisesAreJudged(t *testing.T) {
 
 // Copies that the release's own make lift wrote are updated in place by the current one.
 func TestLiftedCopiesUpdateCleanly(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.SkipUnlessLong(t)
 	if _, err := exec.LookPath("make"); err != nil {
 		t.Skip("make is not installed")
 	}

@@ -4,17 +4,12 @@ import (
 	"path"
 	"testing"
 
-	"go.uber.org/goleak"
-
 	"example.com/redislock/internal/contract"
 	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/testenv"
 )
 
-func TestMain(m *testing.M) {
-	sim.TuneProcess()
-	goleak.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // The chapters run the suite's load cases at a reduced size. This test runs them in full.
 func TestContractUnderLoad(t *testing.T) {

@@ -3,7 +3,6 @@ package contract
 import (
 	"context"
 	"fmt"
-	"os"
 	"sync"
 	"testing"
 	"time"
@@ -12,17 +11,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/testenv"
 )
 
 // RunStress runs the stress cases of a lock that renews its lease, at the size that
-// $REDISLOCK_LONG selects (see [sim.LongRunSize]). [RunRenewal] includes them, but a chapter's tests
-// normally run without that variable, at the smallest size.
+// $REDISLOCK_LONG selects (see [testenv.LongRunSize]). [RunRenewal] includes them, but a chapter's
+// tests normally run without that variable, at the smallest size.
 func RunStress(t *testing.T, ch locks.Chapter) {
 	t.Helper()
-	if os.Getenv("REDISLOCK_LONG") == "" {
-		t.Skip("set REDISLOCK_LONG=1 to run it; TestRenewal runs a smaller size")
-	}
+	testenv.SkipUnlessLong(t)
 	runInProcess(t, ch, stressCases)
 }
 
@@ -50,7 +47,7 @@ var stressCases = []testCase{
 		only: wallClock,
 		run: func(t *fixture) {
 			const workers = 4
-			attempts := max(scaled(200, 100), sim.LongRunSize(10_000))
+			attempts := max(scaled(200, 100), testenv.LongRunSize(10_000))
 			var wg sync.WaitGroup
 			for range workers {
 				wg.Go(func() { acquireAtDeadline(t, attempts/workers) })
@@ -76,7 +73,7 @@ func measureLoad(t *fixture, outage errorReply) load {
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	clients := max(100, sim.LongRunSize(1000))
+	clients := max(100, testenv.LongRunSize(1000))
 	var leases []locks.Lease
 	for i := range clients {
 		lock, err := locker.TryLock(ctx, fmt.Sprint("lease:", i), ttl)

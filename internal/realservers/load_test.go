@@ -3,7 +3,6 @@ package realservers_test
 import (
 	"context"
 	"fmt"
-	"os"
 	"runtime"
 	"slices"
 	"sync"
@@ -16,6 +15,7 @@ import (
 
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
 // Twenty waiters share two connections with the holder, and delay neither its renewals nor its
@@ -96,9 +96,7 @@ func releaseAll(t testing.TB, held []*watchdog.Lock) {
 
 // One process keeps ten thousand leases alive beyond their first TTL.
 func TestManyLeasesOnARealServer(t *testing.T) {
-	if os.Getenv("REDISLOCK_LONG") == "" {
-		t.Skip("takes a minute; set REDISLOCK_LONG=1")
-	}
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	server := redistest.Start(t)
 	rdb := server.Client(t)

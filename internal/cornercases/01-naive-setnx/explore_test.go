@@ -1,3 +1,4 @@
+// Package naivesetnx_test model-checks lock 01, and requires the search to find its known bugs.
 package naivesetnx_test
 
 import (
@@ -6,7 +7,10 @@ import (
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/modelcheck"
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // Explores every interleaving of three clients, with an expiry and one crash at any step.
 func TestExplore(t *testing.T) {

@@ -1,3 +1,4 @@
+// Package setnxpx_test model-checks lock 02, and requires the search to find its known bugs.
 package setnxpx_test
 
 import (
@@ -6,7 +7,10 @@ import (
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/modelcheck"
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // Explores every interleaving of clients A, B and C, with an expiry and one crash at any step.
 // The search must find exactly one kind of violation: a client deletes another client's key.

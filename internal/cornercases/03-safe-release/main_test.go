@@ -7,9 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/testenv"
 )
 
 const ttl = 30 * time.Second
@@ -19,7 +17,4 @@ const always = 1000
 
 var ctx = context.Background()
 
-func TestMain(m *testing.M) {
-	sim.TuneProcess()
-	goleak.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { testenv.Main(m) }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,15 +14,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
+	"example.com/redislock/internal/testenv"
 )
 
 // Ten thousand leases in one process survive a minute of renewals. The simulator's history would be
 // too slow for that, so this test uses miniredis directly. miniredis scans all keys whenever time
 // advances, so the leases are acquired in batches.
 func TestTenThousandLeasesStayRenewed(t *testing.T) {
-	if os.Getenv("REDISLOCK_LONG") == "" {
-		t.Skip("takes a minute; set REDISLOCK_LONG=1 to run it")
-	}
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		server := miniredis.NewMiniRedis()

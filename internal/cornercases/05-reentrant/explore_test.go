@@ -12,6 +12,7 @@ import (
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/testenv"
 )
 
 // allSchedules is a limit that the exhaustive searches do not reach.
@@ -107,7 +108,7 @@ func TestInterleavingsOfReentrantProtocols(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			if tt.long {
-				skipUnlessLong(t)
+				skipUnlessFullSize(t)
 			}
 			if tt.want == nil && testing.Short() {
 				t.Skip("an exhaustive search is too slow for -short")
@@ -133,7 +134,7 @@ func TestExploreLostReply(t *testing.T) {
 }
 
 func TestExploreRenewalAndCrash(t *testing.T) {
-	skipUnlessLong(t)
+	skipUnlessFullSize(t)
 	modelcheck.RunOnBoth(t, modelcheck.Search{
 		Lock:    locks.Reentrant,
 		Clients: 2,
@@ -142,8 +143,8 @@ func TestExploreRenewalAndCrash(t *testing.T) {
 	})
 }
 
-func skipUnlessLong(t *testing.T) {
-	if sim.LongRunSize(1) == 0 { // an exhaustive search cannot be scaled down, so 0.1 skips it too
+func skipUnlessFullSize(t *testing.T) {
+	if testenv.LongRunSize(1) == 0 { // an exhaustive search cannot be scaled down, so 0.1 skips it too
 		t.Skip("takes a minute; set REDISLOCK_LONG=1 to run it")
 	}
 }

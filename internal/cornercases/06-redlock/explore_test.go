@@ -6,6 +6,7 @@ import (
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/modelcheck"
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/testenv"
 )
 
 // Two clients and three nodes have too many interleavings for an exhaustive search, so this runs
@@ -16,7 +17,7 @@ func TestExploreNodeCrash(t *testing.T) {
 		Lock:         locks.Redlock,
 		Clients:      2,
 		Budget:       sim.Budget{Outages: 1},
-		MaxSchedules: max(500, sim.LongRunSize(20_000)),
+		MaxSchedules: max(500, testenv.LongRunSize(20_000)),
 	})
 }
 
@@ -26,7 +27,7 @@ func TestExploreClientCrashAndLostReply(t *testing.T) {
 		Lock:         locks.Redlock,
 		Clients:      2,
 		Budget:       sim.Budget{Crashes: 1, LostReplies: 1},
-		MaxSchedules: max(500, sim.LongRunSize(20_000)),
+		MaxSchedules: max(500, testenv.LongRunSize(20_000)),
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/testenv"
 )
 
 // Two clients acquire, extend and release at random, while nodes hang or restart with their data
@@ -26,7 +27,7 @@ func TestRandomFaultsKeepLeasesValid(t *testing.T) {
 	if sim.RaceDetector {
 		seeds = 5
 	}
-	seeds = max(seeds, sim.LongRunSize(500))
+	seeds = max(seeds, testenv.LongRunSize(500))
 	total := sim.Once(t, func() *successes {
 		total := &successes{}
 		for seed := range seeds {

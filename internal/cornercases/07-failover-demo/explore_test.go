@@ -1,13 +1,13 @@
 package failover_test
 
 import (
-	"os"
 	"testing"
 
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/modelcheck"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/story"
+	"example.com/redislock/internal/testenv"
 )
 
 // Explores every interleaving of two clients on one node, with an expiry and one lost reply at any
@@ -21,8 +21,9 @@ func TestExploreOneNode(t *testing.T) {
 // Only N1 has a high counter, and it is down when the next client acquires the lock. However the
 // first client's requests interleave with expiries, the second gets a higher fencing token.
 func TestExploreDivergedCounters(t *testing.T) {
-	if os.Getenv("REDISLOCK_LONG") == "" || sim.RaceDetector {
-		t.Skip("takes ten seconds; set REDISLOCK_LONG=1 to run it, without the race detector")
+	testenv.SkipUnlessLong(t)
+	if sim.RaceDetector {
+		t.Skip("too slow with the race detector")
 	}
 	modelcheck.Run(t, modelcheck.Search{
 		Lock:        locks.Fenced.Small(),

@@ -5,12 +5,7 @@ package failover_test
 import (
 	"testing"
 
-	"go.uber.org/goleak"
-
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/testenv"
 )
 
-func TestMain(m *testing.M) {
-	sim.TuneProcess()
-	goleak.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { testenv.Main(m) }

@@ -13,6 +13,7 @@ import (
 	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/testenv"
 )
 
 // outcome is the result of searchModel.
@@ -64,7 +65,7 @@ func TestModelKeepsTokensOrdered(t *testing.T) {
 	if testing.Short() {
 		limit = 100_000
 	}
-	limit = max(limit, sim.LongRunSize(10_000_000))
+	limit = max(limit, testenv.LongRunSize(10_000_000))
 	result := sim.Once(t, func() outcome { return searchModel(variant{quorum: 3}, limit) })
 	require.Empty(t, result.violation, strings.Join(result.violation, "\n"))
 	t.Logf("%d acquisitions in %d schedules", result.acquisitions, result.safe)

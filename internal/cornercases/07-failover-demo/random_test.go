@@ -13,6 +13,7 @@ import (
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/testenv"
 )
 
 // Three clients face lost messages, pauses, clock jumps and restarts of a minority with its data.
@@ -30,7 +31,7 @@ func testRandomFaults(t *testing.T, ch locks.Chapter) {
 	if sim.RaceDetector {
 		seeds = 5
 	}
-	seeds = max(seeds, sim.LongRunSize(300))
+	seeds = max(seeds, testenv.LongRunSize(300))
 	type tally struct{ acquired, failed int }
 	total := sim.Once(t, func() (total tally) {
 		for seed := range seeds {

@@ -10,13 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
 // This runs a lifted lock's smoke test with valid and invalid addresses and passwords.
 func TestSmokeTestDoesNotLeakPasswords(t *testing.T) {
-	if os.Getenv("REDISLOCK_LONG") == "" {
-		t.Skip("compiles a lifted lock; set REDISLOCK_LONG=1 to run it")
-	}
+	testenv.SkipUnlessLong(t)
 	binary := buildSmokeTest(t)
 	server := miniredis.RunT(t)
 	server.RequireAuth(redistest.Password)

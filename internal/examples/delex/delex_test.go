@@ -6,21 +6,18 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/testenv"
 )
 
 var ctx = context.Background()
 
 const key = "lock:order:1"
 
-func TestMain(m *testing.M) {
-	sim.SilenceRedisLog()
-	goleak.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // tryLock acquires the lock for 30 seconds, with the client's name as the token.
 func tryLock(c *sim.Client) (ok bool) {

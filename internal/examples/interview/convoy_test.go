@@ -12,6 +12,7 @@ import (
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/testenv"
 )
 
 // Fifty clients arrive together and each needs the lock for 2 ms. The 100 ms of work takes much
@@ -44,7 +45,4 @@ func TestConvoy(t *testing.T) {
 	require.Greater(t, total, 2*workers*work)
 }
 
-func TestMain(m *testing.M) {
-	sim.SilenceRedisLog()
-	m.Run()
-}
+func TestMain(m *testing.M) { testenv.Main(m) }

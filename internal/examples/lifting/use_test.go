@@ -12,18 +12,15 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	lock "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/testenv"
 )
 
-func TestMain(m *testing.M) {
-	sim.SilenceRedisLog()
-	goleak.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 func TestOrderLockTranslatesErrors(t *testing.T) {
 	errWork := errors.New("work failed")

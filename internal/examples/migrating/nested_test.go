@@ -13,6 +13,7 @@ import (
 	lock "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/testenv"
 )
 
 // Locks on different keys do not exclude each other, so a rolling deployment needs a transitional
@@ -73,7 +74,4 @@ func withLocks(ctx context.Context, locker *lock.Locker, names []string, work fu
 	})
 }
 
-func TestMain(m *testing.M) {
-	sim.SilenceRedisLog()
-	m.Run()
-}
+func TestMain(m *testing.M) { testenv.Main(m) }

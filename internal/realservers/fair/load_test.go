@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"testing"
 	"time"
@@ -14,12 +13,11 @@ import (
 
 	"example.com/redislock/04-watchdog/fair"
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
 func TestTenThousandWaitersAllAcquire(t *testing.T) {
-	if os.Getenv("REDISLOCK_LONG") == "" {
-		t.Skip("takes half a minute; set REDISLOCK_LONG=1")
-	}
+	testenv.SkipUnlessLong(t)
 	const waiters = 10_000
 	for name, keys := range map[string]int{"one key": 1, "many keys": waiters} {
 		t.Run(name, func(t *testing.T) { testManyWaiters(t, waiters, keys) })

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -17,6 +16,7 @@ import (
 
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
 const (
@@ -30,7 +30,6 @@ const (
 )
 
 var (
-	longRun = os.Getenv("REDISLOCK_LONG") != ""
 
 	// Server arguments that decide whether the data survives a restart of the process,
 	// which needs no fsync.
@@ -40,7 +39,7 @@ var (
 
 // chapters returns the chapters whose locks are tested.
 func chapters() []locks.Chapter {
-	if longRun {
+	if testenv.Long() {
 		return []locks.Chapter{
 			locks.SafeRelease, locks.Watchdog, locks.Reentrant, locks.Redlock, locks.Fenced,
 		}
@@ -61,12 +60,12 @@ type fixture struct {
 func forEachChapter(
 	t *testing.T, all []locks.Chapter, args []string, test func(*testing.T, fixture),
 ) {
-	if !longRun {
+	if !testenv.Long() {
 		t.Parallel()
 	}
 	for _, ch := range all {
 		t.Run(ch.Dir, func(t *testing.T) {
-			if !longRun {
+			if !testenv.Long() {
 				t.Parallel()
 			}
 			test(t, newFixture(t, ch, args))

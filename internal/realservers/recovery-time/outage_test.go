@@ -14,6 +14,7 @@ import (
 
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
 // The replica is promoted, and the DNS name follows. Open connections stay on the old primary.
@@ -89,7 +90,7 @@ func TestRestartWithoutDataLosesEveryLock(t *testing.T) {
 // be lost, every waiter must acquire, and every lock must be released.
 func (f fixture) requireNoLockLost(t *testing.T, outage func()) {
 	names := lockNames("order:", fewHolders)
-	if longRun {
+	if testenv.Long() {
 		names = lockNames("order:", manyHolders)
 	}
 

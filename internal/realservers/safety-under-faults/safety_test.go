@@ -21,6 +21,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/testenv"
 )
 
 // testedLocks are the locks that claim to be safe under these faults.
@@ -37,8 +38,6 @@ const concurrentCases = 9
 // time out and are repeated, and a small machine never recovers.
 var startUps = make(chan struct{}, 2)
 
-var longRun = os.Getenv("REDISLOCK_LONG") != ""
-
 func TestMain(m *testing.M) {
 	logging.Disable() // go-redis logs every broken connection
 	os.Exit(m.Run())
@@ -54,8 +53,8 @@ func TestLocksStaySafe(t *testing.T) {
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, concurrentCases)
 	for _, tc := range testCases() {
-		if tc.isLong && !longRun {
-			t.Run(tc.name, skipUnlessLong)
+		if tc.isLong && !testenv.Long() {
+			t.Run(tc.name, testenv.SkipUnlessLong)
 			continue
 		}
 		slots <- struct{}{}
@@ -92,10 +91,4 @@ func startWorkloads(t *testing.T, topo *topology, holderTTL time.Duration) workl
 		all = append(all, w)
 	}
 	return all
-}
-
-func skipUnlessLong(t *testing.T) {
-	if !longRun {
-		t.Skip("set REDISLOCK_LONG=1 to run every case")
-	}
 }

@@ -15,12 +15,13 @@ import (
 
 	"example.com/redislock/docs/production"
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
 // With the recommended settings, a client leaves a hung Sentinel, which takes three timeouts at
 // most. Without any one of them, clients are still stuck after four.
 func TestEverySentinelSettingIsNeeded(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.SkipUnlessLong(t)
 	skipIfSentinelClientCanDeadlock(t)
 	t.Parallel()
 	hang := func(_ *testing.T, s *redistest.Server) { s.Hang() }

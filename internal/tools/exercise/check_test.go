@@ -3,7 +3,6 @@ package exercise
 import (
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/testenv"
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
@@ -25,9 +25,7 @@ type candidate struct {
 }
 
 func TestJudges(t *testing.T) {
-	if os.Getenv("REDISLOCK_LONG") == "" {
-		t.Skip("slow; run it with: go run ./internal/tools/maketargets exercises")
-	}
+	testenv.SkipUnlessLong(t)
 	scratch := scratchRepo(t)
 	var packages []string
 	var binary string

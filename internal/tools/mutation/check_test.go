@@ -3,7 +3,6 @@ package mutation
 import (
 	"io"
 	"maps"
-	"os"
 	"strings"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/testenv"
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
@@ -19,9 +19,7 @@ import (
 // compilableRepo returns a module with one tiny chapter whose tests really run.
 func compilableRepo(t *testing.T, extra gosource.Files) *repo.Repo {
 	t.Helper()
-	if os.Getenv("REDISLOCK_LONG") == "" {
-		t.Skip("builds several test binaries; set REDISLOCK_LONG=1")
-	}
+	testenv.SkipUnlessLong(t)
 	files := gosource.Files{
 		"go.mod": "module example.com/tiny\n\ngo 1.26\n",
 		"01-one/lock.go": `// Package one counts.

@@ -15,12 +15,13 @@ import (
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/testenv"
 )
 
 // Five clients compete under random crashes, partitions and message loss. Every run must keep
 // mutual exclusion, FIFO order among the reachable waiters, and prompt handoffs.
 func TestRandomFaultsKeepFairness(t *testing.T) {
-	for seed := range max(20, sim.LongRunSize(600)) {
+	for seed := range max(20, testenv.LongRunSize(600)) {
 		rng := rand.New(rand.NewPCG(uint64(seed), 0))
 		history := timeline.Run(t, func(w *sim.World) { runRandomScenario(w, rng) })
 
