@@ -58,6 +58,15 @@ func assertErrorIsOnly(t *fixture, err error, targets ...error) {
 // assertOtherError checks that err is not nil, but is neither a lock sentinel nor a context error.
 func assertOtherError(t *fixture, err error) { assertClass(t, err, otherError) }
 
+// requireOtherError is like assertOtherError, but ends the case if it fails. Use it before a Lock,
+// which would wait forever if the earlier call had acquired the lock.
+func requireOtherError(t *fixture, err error) {
+	assertOtherError(t, err)
+	if classify(t.Chapter, err) != otherError {
+		t.FailNow()
+	}
+}
+
 // assertUnknownOutcome checks that err claims neither success nor a busy or lost lock.
 func assertUnknownOutcome(t *fixture, err error) {
 	assertClass(t, err, otherError, "DeadlineExceeded")
@@ -83,7 +92,7 @@ func assertRedisError(t *fixture, err error, reply string) {
 // assertAcquireFails applies assertOtherError to both TryLock and Lock.
 func assertAcquireFails(t *fixture, c *client, key string, ttl time.Duration) {
 	_, err := c.TryLock(ctx, key, ttl)
-	assertOtherError(t, err)
+	requireOtherError(t, err)
 	_, err = c.Lock(ctx, key, ttl)
 	assertOtherError(t, err)
 }

@@ -82,7 +82,7 @@ var inputCases = []testCase{
 			} {
 				assertSends(t, a, 0, func() {
 					_, err := a.withBackoff(backoff.Min, backoff.Max).Lock(ctx, key, ttl)
-					assertOtherError(t, err)
+					requireOtherError(t, err)
 				})
 			}
 		},
