@@ -3,13 +3,14 @@
 // REDISLOCK_REQUIRE_HISTORY=1.
 //
 // The tests in testdata/mixed import released locks, so they compile only in a workspace that has
-// them, which is created in .scratch. This program runs a command on those tests:
+// them. This program runs a command on those tests:
 //
 //	go run ./internal/backward-compat go test -v -run TestRollingDeployment
 //	go run ./internal/backward-compat go vet
 package main
 
 import (
+	"fmt"
 	"log"
 	"os"
 	"os/exec"
@@ -26,27 +27,36 @@ func main() {
 	if len(os.Args) < 2 {
 		log.Fatal("usage: backward-compat COMMAND [ARGUMENT...]")
 	}
+	if err := runInWorkspace(os.Args[1], os.Args[2:]...); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func runInWorkspace(name string, args ...string) error {
 	root, err := repo.ModuleRoot(".")
 	if err != nil {
-		log.Fatal(err)
+		return err
 	}
 	if err := checkHistory(root); err != nil {
 		if historyRequired() {
-			log.Fatalf("REDISLOCK_REQUIRE_HISTORY=1, but %v", err)
+			return fmt.Errorf("REDISLOCK_REQUIRE_HISTORY=1, but %w", err)
 		}
 		log.Printf("skipped: %v", err)
-		return
+		return nil
 	}
-	dir, err := workspace(root)
+	tempDir, err := os.MkdirTemp("", "redislock-workspace-")
 	if err != nil {
-		log.Fatal(err)
+		return err
 	}
-	cmd := exec.Command(os.Args[1], os.Args[2:]...)
+	defer os.RemoveAll(tempDir)
+	work, err := newWorkspace(root, tempDir)
+	if err != nil {
+		return err
+	}
+	cmd := exec.Command(name, args...)
 	cmd.Dir = filepath.Join(root, mixedDir)
-	cmd.Env = workspaceEnv(dir)
+	cmd.Env = work.env
 	cmd.Stdout = os.Stdout
 	cmd.Stderr = os.Stderr
-	if err := cmd.Run(); err != nil {
-		log.Fatal(err)
-	}
+	return cmd.Run()
 }

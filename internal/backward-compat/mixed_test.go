@@ -16,12 +16,12 @@ import (
 func TestMixedVersions(t *testing.T) {
 	t.Parallel()
 	root := rootWithHistory(t)
-	dir, err := workspace(root)
+	work, err := newWorkspace(root, t.TempDir())
 	require.NoError(t, err)
 	// The child inherits this variable. Reading it here makes it part of go test's cache key.
 	t.Log("REDISLOCK_REQUIRE_REDIS=" + os.Getenv("REDISLOCK_REQUIRE_REDIS"))
 
-	run(t, filepath.Join(root, mixedDir), workspaceEnv(dir), "go", "test", "-vet=off", "-count=1",
+	run(t, filepath.Join(root, mixedDir), work.env, "go", "test", "-vet=off", "-count=1",
 		"-gcflags=example.com/released/...=-N -l -dwarf=false", // compiles faster
 		"-v="+strconv.FormatBool(testing.Verbose()),
 		"-race="+strconv.FormatBool(sim.RaceDetector),

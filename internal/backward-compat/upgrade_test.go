@@ -34,11 +34,11 @@ func TestReleasedTestsPass(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	root := rootWithHistory(t)
-	work, err := workspace(root)
+	work, err := newWorkspace(root, t.TempDir())
 	require.NoError(t, err)
 
 	for _, commit := range []string{beforeProduction, withProduction} {
-		release := filepath.Join(work, commit)
+		release := filepath.Join(work.released, commit)
 		packages, err := fs.Glob(os.DirFS(release), "0*")
 		require.NoError(t, err)
 		require.Len(t, packages, 7)
@@ -53,13 +53,13 @@ func TestReleasedTestsPass(t *testing.T) {
 	}
 }
 
-// goTest runs test files of a release in the workspace work.
-func goTest(t *testing.T, work, commit, dir string, files ...string) {
+// goTest runs test files of a release.
+func goTest(t *testing.T, work workspace, commit, dir string, files ...string) {
 	args := []string{"test", "-vet=off", "-count=1"}
 	if commit == beforeProduction {
 		args = append(args, "-skip", corrected)
 	}
-	run(t, filepath.Join(work, commit, dir), workspaceEnv(work), "go", append(args, files...)...)
+	run(t, filepath.Join(work.released, commit, dir), work.env, "go", append(args, files...)...)
 }
 
 // An exercise that the release's make exercise created, and that was solved with the release's

@@ -1,7 +1,7 @@
 // Package mixed runs released and current code side by side: options mean the same, old and new
 // clients can share a lock during a rolling deployment, and the monitor works with both.
 //
-// Module example.com/released exists only in the workspace that ../../history.go creates.
+// Module example.com/released exists only in the workspace that ../../workspace.go creates.
 package mixed
 
 import (

@@ -1,0 +1,83 @@
+package main
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"example.com/redislock/internal/tools/gosource"
+	"example.com/redislock/internal/tools/repo"
+)
+
+// workspace is a Go workspace that joins the repository with a module that has the chapters of
+// every release, under import paths such as example.com/released/9324c4e/03-safe-release.
+type workspace struct {
+	released string   // the directory of that module
+	env      []string // an environment in which the go command uses the workspace
+}
+
+// newWorkspace writes a go.work for the repository at root into tempDir.
+func newWorkspace(root, tempDir string) (workspace, error) {
+	out, err := output(root, "go", "list", "-m", "-f={{.GoVersion}}", repo.ModulePath)
+	if err != nil {
+		return workspace{}, err
+	}
+	goLine := "go " + string(out)
+	released, err := releasedModule(root, goLine)
+	if err != nil {
+		return workspace{}, err
+	}
+	file := filepath.Join(tempDir, "go.work")
+	text := fmt.Sprintf("%suse %q\nuse %q\n", goLine, root, released)
+	w := workspace{released: released, env: append(os.Environ(), "GOWORK="+file)}
+	return w, os.WriteFile(file, []byte(text), 0o644)
+}
+
+// releasedModule returns the directory of the released code, and creates it if necessary. It is
+// kept with Go's build cache, which would not recognise the packages in a new directory.
+func releasedModule(root, goLine string) (string, error) {
+	out, err := output(root, "go", "env", "GOCACHE")
+	if err != nil {
+		return "", err
+	}
+	cache := strings.TrimSpace(string(out))
+	inputs := sha256.Sum256(fmt.Append(nil, releases, goLine, repo.ModulePath))
+	dir := filepath.Join(cache, fmt.Sprintf("redislock-releases-%x", inputs[:4]))
+	if exists(dir) {
+		return dir, nil
+	}
+
+	// Another process may be doing the same, so the directory must appear atomically.
+	draft, err := os.MkdirTemp(cache, "redislock-draft-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(draft)
+	if err := writeReleases(root, draft, goLine); err != nil {
+		return "", err
+	}
+	if err := os.Rename(draft, dir); err != nil && !exists(dir) {
+		return "", err
+	}
+	return dir, nil
+}
+
+func writeReleases(root, dir, goLine string) error {
+	for _, commit := range releases {
+		chapters, err := archive(root, commit, "0*")
+		if err != nil {
+			return err
+		}
+		if err := os.CopyFS(filepath.Join(dir, commit), chapters); err != nil {
+			return err
+		}
+	}
+	return gosource.Files{"go.mod": "module example.com/released\n" + goLine}.Write(dir)
+}
+
+func exists(name string) bool {
+	_, err := os.Stat(name)
+	return err == nil
+}
