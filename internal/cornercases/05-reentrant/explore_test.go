@@ -143,8 +143,9 @@ func TestExploreRenewalAndCrash(t *testing.T) {
 	})
 }
 
+// An exhaustive search cannot be scaled down, so REDISLOCK_LONG=0.1 skips it too.
 func skipUnlessFullSize(t *testing.T) {
-	if testenv.LongRunSize(1) == 0 { // an exhaustive search cannot be scaled down, so 0.1 skips it too
+	if testenv.LongRunSize(1) == 0 {
 		t.Skip("takes a minute; set REDISLOCK_LONG=1 to run it")
 	}
 }

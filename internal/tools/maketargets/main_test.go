@@ -14,7 +14,6 @@ import (
 
 	"example.com/redislock/internal/term"
 	"example.com/redislock/internal/tools/gosource"
-	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
@@ -120,16 +119,4 @@ func TestDiffToleratesAClosedPipe(t *testing.T) {
 	cmd := selfCommand(t, "diff", "04")
 	cmd.Stdout = writer
 	assert.NoError(t, cmd.Run())
-}
-
-func TestMakeHelpIsGroupedAndFitsATerminal(t *testing.T) {
-	if _, err := exec.LookPath("make"); err != nil {
-		t.Skip("make is not installed")
-	}
-	help, status, err := repotest.Real(t).Exec(repo.CleanEnv(), "make", "help")
-	require.NoError(t, err)
-	require.Zero(t, status, help)
-	assert.Regexp(t, `(?s)^Learn.*README.*go test .*make exercise .*make try .*make tour `, help)
-	assert.Regexp(t, `(?s)\nMaintain.*\n  make lint `, help)
-	assert.Empty(t, term.TooWide(help))
 }

@@ -1,0 +1,53 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/gosource"
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/repo/repotest"
+)
+
+// runInCheckout returns the output of a program that must succeed, if it is installed.
+func runInCheckout(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	if _, err := exec.LookPath(program); err != nil {
+		t.Skip(program, "is not installed")
+	}
+	output, status, err := repotest.Real(t).Exec(repo.CleanEnv(), program, args...)
+	require.NoError(t, err)
+	require.Zero(t, status, output)
+	return output
+}
+
+func TestMakeHelpIsGroupedAndFitsATerminal(t *testing.T) {
+	help := runInCheckout(t, "make", "help")
+	assert.Regexp(t, `(?s)^Learn.*README.*go test .*make exercise .*make try .*make tour `, help)
+	assert.Regexp(t, `(?s)\nMaintain.*\n  make lint `, help)
+	assert.Empty(t, term.TooWide(help))
+}
+
+func TestMakeIgnoresAWorkspace(t *testing.T) {
+	dir := repotest.Dir(t, gosource.Files{"go.work": "go 1.26\n"})
+	t.Setenv("GOWORK", filepath.Join(dir, "go.work"))
+	assert.Contains(t, runInCheckout(t, "make", "diff", "CH=03"), "func Release")
+}
+
+// Git for Windows converts line ends by default, and a shell cannot run the result.
+func TestGitKeepsLineEnds(t *testing.T) {
+	if _, err := os.Stat(repotest.Real(t).Path(".git")); err != nil {
+		t.Skip("not a git checkout")
+	}
+	checkOut := func(name string) string {
+		return runInCheckout(t, "git", "-c", "core.autocrlf=true", "cat-file", "--filters", ":"+name)
+	}
+	assert.NotContains(t, checkOut(".ci/run"), "\r")
+	assert.Contains(t, checkOut("06-redlock/production/testdata/windows.json"), "\r\n")
+}
