@@ -12,9 +12,11 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 
@@ -39,7 +41,11 @@ func main() {
 	from := flag.String("from", "", "copy shared code from this `chapter`, such as 04 or fair")
 	accept := flag.Bool("accept", false, "record the remaining differences as intended")
 	flag.Parse()
-	if err := run(*from, *accept); err != nil {
+	err := run(*from, *accept)
+	if *from != "" {
+		err = errors.Join(err, checkLocksCompile())
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -83,6 +89,19 @@ func run(from string, accept bool) error {
 		"If the difference is intended: make sync ACCEPT=1",
 		textdiff.Unified(textdiff.Side{Name: differencesFile, Text: recorded},
 			textdiff.Side{Name: "now", Text: actual}))
+}
+
+// checkLocksCompile finds code that the copied declarations have broken, as after a rename.
+func checkLocksCompile() error {
+	args := []string{"build"}
+	for _, d := range repo.Lineage {
+		args = append(args, "./"+d.Base, "./"+d.Dir) // each imports its production lock
+	}
+	if out, err := exec.Command("go", args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("some locks do not compile (%w):\n\n%s\n"+
+			"Only shared declarations are copied, so finish a rename with search and replace", err, out)
+	}
+	return nil
 }
 
 // findChapter returns the directory of a chapter such as "04" or "fair".

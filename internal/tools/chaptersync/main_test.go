@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
@@ -67,6 +68,15 @@ func TestSyncReportsChangeThatItCannotCopy(t *testing.T) {
 	assert.ErrorContains(t, run("99", false), "unknown chapter")
 }
 
+func TestSyncReportsLocksThatNoLongerCompile(t *testing.T) {
+	chdirToCopy(t)
+	edit(t, "04-watchdog/production/wait.go", "newWaitState(", "startWaiting(")
+	edit(t, "04-watchdog/production/locker.go", "newWaitState(", "startWaiting(")
+	require.Error(t, run("04", false))
+
+	assert.ErrorContains(t, checkLocksCompile(), "newWaitState undefined")
+}
+
 func TestChangedLinesAnywhereInADeclaration(t *testing.T) {
 	const lines = "func f() {\n1\n2\n3\n4\n5\n6\n7\n8\n9\n}"
 	assert.Equal(t, "-1\n+x\n", changedLines(lines, strings.Replace(lines, "1", "x", 1)))
@@ -83,6 +93,9 @@ func chdirToCopy(t *testing.T) {
 	root := t.TempDir()
 	for _, dir := range append(dirs, "internal/deprecated", filepath.Dir(differencesFile)) {
 		require.NoError(t, os.CopyFS(filepath.Join(root, dir), os.DirFS(dir)))
+	}
+	for _, name := range []string{"go.mod", "go.sum"} {
+		require.NoError(t, gosource.Files{name: repotest.ReadFile(t, name)}.Write(root))
 	}
 	t.Chdir(root)
 }
