@@ -70,7 +70,7 @@ func currentPackages(t *testing.T, root string) types.Importer {
 func loadDeclarations(t *testing.T, tree fs.FS, dir string, imports types.Importer) *types.Package {
 	fset := token.NewFileSet()
 	var files []*ast.File
-	for name, text := range readFiles(t, tree, dir+"/*.go") {
+	for name, text := range withCurrentImports(readFiles(t, tree, dir+"/*.go")) {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}

@@ -86,7 +86,7 @@ func TestReleasedExercisesAreJudged(t *testing.T) {
 		require.Contains(t, module, dir+"/requirements_test.go")
 	}
 	solutions := t.TempDir()
-	require.NoError(t, module.Write(solutions))
+	require.NoError(t, withCurrentImports(module).Write(solutions))
 	run(t, solutions, repo.CleanEnv(), "go", "test", "-vet=off", "./...")
 }
 

@@ -74,7 +74,22 @@ func writeReleases(root, dir, goLine string) error {
 			return err
 		}
 	}
-	return gosource.Files{"go.mod": "module example.com/released\n" + goLine}.Write(dir)
+	code, err := gosource.ReadTree(dir, ".go")
+	if err != nil {
+		return err
+	}
+	module := withCurrentImports(code)
+	module["go.mod"] = "module example.com/released\n" + goLine
+	return module.Write(dir)
+}
+
+// withCurrentImports makes released code import this repository by its present module path.
+func withCurrentImports(code gosource.Files) gosource.Files {
+	updated := gosource.Files{}
+	for name, text := range code {
+		updated[name] = strings.ReplaceAll(text, `"`+repo.OriginalModulePath+"/", `"`+repo.ModulePath+"/")
+	}
+	return updated
 }
 
 func exists(name string) bool {

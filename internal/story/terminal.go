@@ -50,7 +50,8 @@ func testsOnePackage(args []string) bool {
 			i++ // The flag's value can look like a package.
 		case arg == "all" || strings.Contains(arg, "..."):
 			return false
-		case strings.HasPrefix(arg, "."), strings.HasPrefix(arg, "example.com/"), filepath.IsAbs(arg):
+		case strings.HasPrefix(arg, "."), filepath.IsAbs(arg),
+			strings.HasPrefix(arg, "example.com/redislock/"):
 			packages++
 		}
 	}

@@ -21,8 +21,6 @@ const (
 	licenseFile = "LICENSE.redislock"
 	testFile    = "lock_test.go"
 	smokeFile   = "smoke_test.go"
-
-	originPrefix = "Copied from " + repo.ModulePath
 )
 
 //go:embed smoke.tmpl
@@ -152,8 +150,8 @@ func (b *bundle) gofmt() error {
 
 // origin returns a line that says where the named files of dir came from.
 func origin(r *repo.Repo, dir string, names []string) string {
-	return fmt.Sprintf("%s/%s, commit %s. See %s.",
-		originPrefix, dir, commit(r, dir, names), licenseFile)
+	return fmt.Sprintf("Copied from %s/%s, commit %s. See %s.",
+		repo.ModulePath, dir, commit(r, dir, names), licenseFile)
 }
 
 // commit returns the current commit, and notes whether any of the named files differs from it.

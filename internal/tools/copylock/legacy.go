@@ -19,7 +19,8 @@ var legacySums string
 var legacyManifest, _ = parseManifest(legacySums)
 
 var (
-	legacyOrigin      = regexp.MustCompile(`(` + originPrefix + `, folder \S+), commit [\w ]+\.`)
+	legacyOrigin = regexp.MustCompile(
+		`(Copied from ` + repo.OriginalModulePath + `, folder \S+), commit [\w ]+\.`)
 	legacyPackageName = regexp.MustCompile(`(?m)^// Package \w+ is `)
 )
 
@@ -36,7 +37,7 @@ func normalizeLegacy(text string, dest destination) string {
 	monitor := path.Join(dest.relative, "monitor")
 	return strings.NewReplacer(
 		`"`+dest.importPath()+"/monitor", `"MONITOR`,
-		repo.ModulePath+"/"+monitor, "MONITOR",
+		repo.OriginalModulePath+"/"+monitor, "MONITOR",
 		"go run ./"+monitor, "go run MONITOR",
 		"'TestLock$' ./"+dest.relative, "'TestLock$' DEST",
 	).Replace(text)

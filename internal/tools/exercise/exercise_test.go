@@ -128,7 +128,8 @@ func TestStandaloneExerciseIsStillJudged(t *testing.T) {
 
 func TestExerciseFollowsTheMovedJudge(t *testing.T) {
 	e := loadInScratchModule(t, "01")
-	write(t, e, testFile, `import "example.com/redislock/internal/gen/exercise/judge" // edited`)
+	const former = repo.OriginalModulePath + "/internal/gen/exercise/judge"
+	write(t, e, testFile, `import "`+former+`" // edited`)
 	require.NoError(t, e.repairTest(e.reference))
 	assert.Equal(t, `import "example.com/redislock/internal/tools/exercise/judge" // edited`,
 		repotest.ReadFile(t, e.repo.Path(e.workDir+"/"+testFile)))

@@ -71,6 +71,7 @@ func (e *Exercise) repairTest(code gosource.Files) error {
 		return err
 	}
 	repaired := strings.Replace(string(text), formerPackageDir, packageDir, 1)
+	repaired = strings.Replace(repaired, `"`+repo.OriginalModulePath+"/", `"`+repo.ModulePath+"/", 1)
 	if repaired == string(text) {
 		return nil
 	}

@@ -19,6 +19,10 @@ import (
 // ModulePath is the import path of the repository's root.
 const ModulePath = "example.com/redislock"
 
+// OriginalModulePath is what early copies, exercises and releases call this module. It is written
+// in two parts, so that a search and replace of the module path leaves it alone.
+const OriginalModulePath = "example.com" + "/redislock"
+
 // Repo is a checkout of the repository.
 type Repo struct {
 	Root     string
