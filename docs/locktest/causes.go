@@ -44,6 +44,8 @@ var (
 		"check-then-act race: the acquire is not atomic")
 	failsOpen = newCause(acquire02,
 		"fail-open: an error is treated as success")
+	startsWithoutLock = newCause(acquire02,
+		"fail-open: a process that starts while Redis is down runs without the lock")
 	retriesForever = newCause(retry02,
 		"the acquire retries errors without limit")
 	refusalDeletes = newCause(release03,
@@ -115,7 +117,7 @@ var (
 	watchdogSurvives = newCause(unlock04,
 		"a failed release leaves the watchdog running: stop it first", ttlTooLong, renewalTooLong)
 	blockedRelease = newCause(unlock04,
-		"Unlock waits for a watchdog that has already ended: stop it with a context")
+		"Unlock retries without limit, or waits for a goroutine that has already ended")
 	leakedGoroutine = newCause(unlock04,
 		"a goroutine outlives the lock: stop it in Unlock, or with Env.Cleanup", watchdogSurvives)
 )
@@ -124,6 +126,8 @@ var (
 var (
 	silentLoss = newCause(watch04,
 		"a refused renewal is not reported to the holder", uncheckedRenewal)
+	recreatedKey = newCause(renew04,
+		"a renewal that finds no key recreates it, or is not reported to the holder")
 	noDeadline = newCause(watch04,
 		"the holder's deadline is missing, too late, or blocked by I/O")
 	lateDeadline = newCause(validUntil04,

@@ -55,6 +55,17 @@ func TestUnusualLocksPass(t *testing.T) {
 		"one mutex for renewal and release": {New: serialisedLock, Renews: true},
 		"watchdog reads a global client":    {New: globalClientLock(), Renews: true},
 		"owned by a goroutine":              {New: stateless(goroutineOwnedLock)},
+
+		"does not start without Redis": ifDownAtStart(func(locktest.Env) locktest.TryLock {
+			return nil
+		}),
+		"panics without Redis": ifDownAtStart(func(locktest.Env) locktest.TryLock { panic("down") }),
+		"waits for Redis": ifDownAtStart(func(env locktest.Env) locktest.TryLock {
+			for env.Redis.Ping(context.Background()).Err() != nil {
+				time.Sleep(10 * time.Second)
+			}
+			return counterLock(env)
+		}),
 	} {
 		t.Run(name, func(t *testing.T) { locktest.Test(t, adapter) })
 	}

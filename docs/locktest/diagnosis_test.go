@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	watchdog "example.com/redislock/04-watchdog"
 	"example.com/redislock/docs/locktest"
 )
 
@@ -30,6 +31,7 @@ func TestOneBugGetsOneCause(t *testing.T) {
 		{"safety bug in MutualExclusion", "failed attempt deletes", deletesIfBusy.adapter()},
 		{"safety bug in PauseDuringAcquire", "not atomic", deletesIfStale.adapter()},
 		{"liveness bug in RedisDown", "without limit", retriesErrors.adapter()},
+		{"safety bug in RedisDown", "starts while", ifDownAtStart(runWithoutLock)},
 		{"liveness bug in ScriptCacheLost", "EVALSHA", loadsScriptOnce().adapter()},
 		{"liveness bug in CrashDuringAcquire", "too long", ttlScaledBy(1000).adapter()},
 		{"safety bug in LateRelease", "does not compare", plainDelete.adapter()},
@@ -50,6 +52,8 @@ func TestOneBugGetsOneCause(t *testing.T) {
 		{"safety bug in LateRenewal", "atomically", bareExpireWithCounter.adapter()},
 		{"liveness bug in LateExtend", "outlives", leaksOnTimeout.adapter()},
 		{"liveness bug in ReleaseAfterLoss", "already ended", unbufferedStop},
+		{"liveness bug in LateRelease", "retries without limit", insistsOnDelete.adapter()},
+		{"safety bug in LostKey", "recreates", renewsByAcquiring.adapter()},
 		{"safety bug in PartitionedHolder", "deadline is missing", noDeadline.adapter()},
 		{"liveness bug in MutualExclusion", "outlives", calling(func() { go tickForever() })},
 	} {
@@ -193,6 +197,21 @@ var (
 	}}
 )
 
+// ifDownAtStart is a correct lock, except that fallback replaces it if Redis is down at the start.
+func ifDownAtStart(fallback func(locktest.Env) locktest.TryLock) locktest.Adapter {
+	return locktest.Adapter{New: func(env locktest.Env) locktest.TryLock {
+		if env.Redis.Ping(context.Background()).Err() != nil {
+			return fallback(env)
+		}
+		return counterLock(env)
+	}}
+}
+
+func runWithoutLock(env locktest.Env) locktest.TryLock {
+	nothing := func(hold) error { return nil }
+	return parts{acquire: nothing, release: nothing}.new(env)
+}
+
 // gatedLock admits one caller of its process at a time, and stays closed if the release fails.
 func gatedLock(env locktest.Env) locktest.TryLock {
 	var closed bool
@@ -321,6 +340,23 @@ var (
 	noDeadline = parts{reportsLoss: true, watch: func(h hold) {
 		renewUntilError(h)
 		h.lost()
+	}}
+	insistsOnDelete = parts{watch: keepRenewing, release: func(h hold) error {
+		for {
+			if ok, err := watchdog.Release(h.ctx, h.Redis, h.Name, h.token); ok || err != nil {
+				return err
+			}
+			time.Sleep(time.Second)
+		}
+	}}
+	renewsByAcquiring = parts{reportsLoss: true, watch: func(h hold) {
+		deadline := time.AfterFunc(h.TTL/2, h.lost)
+		for h.sleep(h.TTL / 3) {
+			if h.renew(h.TTL) != nil && h.acquire() != nil {
+				return
+			}
+			deadline.Reset(h.TTL / 2)
+		}
 	}}
 	microseconds = parts{watch: func(h hold) {
 		for h.sleep(h.TTL / 3) {

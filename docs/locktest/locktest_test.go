@@ -139,6 +139,14 @@ func TestFaultThatNeverFiresIsAnError(t *testing.T) {
 	assert.Contains(t, result.Report, "the fault never fired")
 }
 
+func TestFatalWhileRedisIsDownIsExplained(t *testing.T) {
+	result := resultOf(t, ifDownAtStart(func(locktest.Env) locktest.TryLock {
+		runtime.Goexit()
+		return nil
+	}), "RedisDown")
+	assert.Contains(t, result.Report, "return nil instead")
+}
+
 func TestSkipped(t *testing.T) {
 	adapter := locktest.Adapter{New: chapter("01"), Skip: []string{"LateRelease"}}
 	assert.Equal(t, locktest.Skipped, resultOf(t, adapter, "LateRelease").Status)

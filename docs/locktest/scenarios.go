@@ -23,7 +23,7 @@ func newScenario(name string, needs capability, sequences ...sequence) scenario 
 var scenarios = []scenario{
 	newScenario("MutualExclusion", anyLock, mutualExclusion),
 	newScenario("PauseDuringAcquire", anyLock, pauseDuringAcquire, pauseDuringTakeover),
-	newScenario("RedisDown", anyLock, redisDown),
+	newScenario("RedisDown", anyLock, redisDown, downAtStart),
 	newScenario("RedisRejectsCommands", anyLock, redisRejectsCommands),
 	newScenario("ScriptCacheLost", anyLock, scriptCacheLost),
 	newScenario("CrashDuringAcquire", anyLock, crashAfterAcquire, crashDuringAcquire),
@@ -44,7 +44,7 @@ var scenarios = []scenario{
 	newScenario("LateRenewal", renews, lateRenewal),
 	newScenario("ReleaseAfterLoss", renews, releaseAfterLoss),
 	newScenario("WatchdogReuse", renews, watchdogReuse),
-	newScenario("LostKey", reportsLoss, lostKey),
+	newScenario("LostKey", reportsLoss, lostKey, lostKeyFreeAgain),
 	{
 		name:       "PartitionedHolder",
 		needs:      reportsLoss,

@@ -64,22 +64,42 @@ func pauseDuringTakeover(tr *trial) {
 func redisDown(tr *trial) {
 	tr.redis.Crash()
 	defer tr.redis.Restart()
-	expectFailClosed(tr)
+	expectFailClosed(tr, failsOpen)
+}
+
+// downAtStart starts A again while Redis is down. It may refuse to start, or wait for Redis.
+func downAtStart(tr *trial) {
+	tr.redis.Crash()
+	tr.a.note("starts")
+	boot := tr.a.startBoot()
+	defer func() {
+		tr.redis.Restart()
+		boot.await() // Let a constructor that waits for Redis finish.
+	}()
+	if boot.blocks() {
+		return
+	}
+	if boot.exited {
+		tr.abort("Adapter.New called t.Fatal because Redis is down; return nil instead")
+	}
+	if tr.a.tryLock != nil {
+		expectFailClosed(tr, startsWithoutLock)
+	}
 }
 
 func redisRejectsCommands(tr *trial) {
 	tr.redis.FailCommands("OOM command not allowed")
 	defer tr.redis.Recover()
-	expectFailClosed(tr)
+	expectFailClosed(tr, failsOpen)
 }
 
-func expectFailClosed(tr *trial) {
+func expectFailClosed(tr *trial, c cause) {
 	attempt := tr.a.startAcquire()
 	if attempt.blocks() {
 		tr.fail(liveness, retriesForever, attempt.blockage())
 	}
 	if attempt.acquired() {
-		tr.fail(safety, failsOpen, "A acquires the lock although Redis has not stored it")
+		tr.fail(safety, c, "A acquires the lock although Redis has not stored it")
 	}
 }
 

@@ -14,6 +14,18 @@ func lostKey(tr *trial) {
 	}
 }
 
+// lostKeyFreeAgain lets B release before A's next renewal, which then finds no key.
+func lostKeyFreeAgain(tr *trial) {
+	held := tr.a.acquire()
+	next := tr.takeOver(tr.b, tr.newCaller())
+	tr.b.requireExpired(next)
+	tr.b.release(next)
+	if !tr.a.awaitLoss(held, tr.ttl) {
+		tr.a.note("keeps working")
+		tr.fail(safety, recreatedKey, "B has held the lock in the meantime, and A has not been told")
+	}
+}
+
 func partitionedHolder(tr *trial) {
 	if tr.hasSlowClient() {
 		tr.a.note("has a ReadTimeout of " + tr.ttl.String())
