@@ -11,5 +11,5 @@ func Summary(t *testing.T, adapter Adapter) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return summary(findings), nil
+	return summary(adapter, findings), nil
 }

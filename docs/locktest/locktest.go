@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -42,7 +43,8 @@ func Test(t *testing.T, adapter Adapter) {
 	if !slices.ContainsFunc(findings, finding.isProblem) && !testing.Verbose() {
 		out = os.Stdout // A test that passes discards its output, and with it what was not tested.
 	}
-	fmt.Fprintln(out, summary(findings))
+	text := summary(adapter, findings)
+	fmt.Fprintln(out, text)
 	for _, f := range findings {
 		t.Run(f.scenario, func(t *testing.T) {
 			switch result := f.result(); {
@@ -56,6 +58,9 @@ func Test(t *testing.T, adapter Adapter) {
 			}
 		})
 	}
+	// The timelines and the lock's own logs can bury the first one.
+	verdictLine, _, _ := strings.Cut(text, "\n")
+	fmt.Fprintln(out, verdictLine)
 }
 
 // Run is like [Test], but returns the results instead of failing t. They include the failures that

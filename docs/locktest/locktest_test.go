@@ -194,7 +194,7 @@ func TestBugFailsTheCallersTest(t *testing.T) {
 	require.Error(t, err)
 	assert.Contains(t, string(out), "--- FAIL: "+t.Name()+"/PauseDuringRelease")
 	assert.Contains(t, string(out), "chapter 03-safe-release")
-	assert.Contains(t, string(out), "verdict: unsafe")
+	assert.Regexp(t, `(?s)verdict: unsafe.*likely bug.*verdict: unsafe[^\n]*\nFAIL\n`, string(out))
 	assert.NotContains(t, string(out), "LostReleaseReply", "it follows from PauseDuringRelease")
 	assert.Contains(t, string(out), "failed to dial", "go-redis's logger must stay enabled")
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // summary returns the verdict, each root cause with its fix, and what was not tested.
-func summary(findings []finding) string {
+func summary(adapter Adapter, findings []finding) string {
 	var roots []finding
 	for _, f := range findings {
 		if f.severity >= skipped && f.root == nil {
@@ -19,7 +19,7 @@ func summary(findings []finding) string {
 		return cmp.Compare(kindIndex(a.severity), kindIndex(b.severity))
 	})
 
-	paragraphs := []string{"verdict: " + verdict(findings, roots)}
+	paragraphs := []string{"verdict: " + verdict(adapter, findings, roots)}
 	for _, f := range roots {
 		if f.isProblem() {
 			title := kinds[kindIndex(f.severity)].singular + " in " + f.scenario
@@ -29,6 +29,10 @@ func summary(findings []finding) string {
 	if has(roots, weakness) {
 		paragraphs = append(paragraphs, "A weakness makes other clients wait until the TTL "+
 			"expires, and never admits two holders.\nTo accept that, set Adapter.AcceptTTLWait.")
+	}
+	if adapter.renewsSilently() {
+		paragraphs = append(paragraphs, "A holder that is not told when its renewals fail keeps "+
+			"working beside the next one.\nIf yours is told, set Adapter.ReportsLoss.")
 	}
 	if lines := notTested(findings); len(lines) > 0 {
 		paragraphs = append(paragraphs, strings.Join(lines, "\n"))
@@ -57,7 +61,11 @@ func kindIndex(s severity) int {
 }
 
 // verdict says "safe" only if nothing can have kept a scenario from its safety checks.
-func verdict(findings, roots []finding) string {
+func verdict(adapter Adapter, findings, roots []finding) string {
+	safe := "safe"
+	if adapter.renewsSilently() {
+		safe = "safe only while renewals succeed"
+	}
 	switch {
 	case has(findings, safety):
 		return "unsafe, with " + count(roots)
@@ -66,9 +74,9 @@ func verdict(findings, roots []finding) string {
 	case has(findings, liveness) || has(findings, leftover) || has(findings, skipped):
 		return "no safety bug found, but " + count(roots)
 	case len(roots) > 0:
-		return "safe, with " + count(roots)
+		return safe + ", with " + count(roots)
 	}
-	return "safe"
+	return safe
 }
 
 func has(findings []finding, s severity) bool {

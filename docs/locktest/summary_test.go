@@ -31,6 +31,8 @@ func TestVerdict(t *testing.T) {
 		"safe, with 2 liveness weaknesses": {New: stateless(textbook)},
 		"safe, with 2 accepted weaknesses": {New: stateless(textbook), AcceptTTLWait: true},
 
+		"safe only while renewals succeed": parts{watch: keepRenewing}.adapter(),
+
 		"unsafe, with 1 safety bug and 1 liveness weakness": {New: chapter("02")},
 		"unsafe, with 1 safety bug and 1 liveness bug":      {New: chapter("01")},
 		"no safety bug found, but 1 liveness bug":           survivesRelease.adapter(),
