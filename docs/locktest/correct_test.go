@@ -80,6 +80,21 @@ func TestThousandsOfRenewalsAreNotASpin(t *testing.T) {
 	assert.Equal(t, locktest.Passed, resultOf(t, frequent.adapter(), "WorkOutlivesTTL").Status)
 }
 
+// A timer that passes from one synctest bubble to another is a fatal error.
+func TestPooledTimersPass(t *testing.T) {
+	locktest.EnableFlush(t)
+	timers := sync.Pool{New: func() any { return time.NewTimer(time.Hour) }}
+	useTimer := func() {
+		timer := timers.Get().(*time.Timer)
+		timer.Reset(time.Microsecond)
+		<-timer.C
+		timers.Put(timer)
+	}
+	useTimer() // as the package's other tests would
+	locktest.Test(t, calling(useTimer))
+	useTimer()
+}
+
 func serialisedLock(env locktest.Env) locktest.TryLock {
 	var mu sync.Mutex
 	return parts{

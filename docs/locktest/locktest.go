@@ -79,6 +79,7 @@ func examine(t *testing.T, adapter Adapter) ([]finding, error) {
 	if err := adapter.validate(); err != nil {
 		return nil, fmt.Errorf("locktest: %w", err)
 	}
+	flushPools()
 	first := scenarios[0].check(t, adapter)
 	if first.severity == inconclusive {
 		return nil, fmt.Errorf("locktest: the lock or its adapter fails without any fault:\n%s",

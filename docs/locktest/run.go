@@ -16,12 +16,16 @@ import (
 // takes a few milliseconds.
 var stallTimeout = 3 * time.Second
 
+// flushPools runs around every trial, because the lock or its client may pool timers.
+var flushPools = sim.FlushPools
+
 const stallReport = "virtual time cannot advance: the lock is blocked on a sync.Mutex, " +
 	"on real I/O or on a channel created outside Adapter.New, or it is in a busy loop"
 
 // run executes the sequence in a synctest bubble, and watches that bubble in real time. A stalled
 // one cannot be stopped, so it is abandoned.
 func (tr *trial) run(t *testing.T, s sequence) finding {
+	defer flushPools()
 	panicked := make(chan any, 1)
 	go func() {
 		defer func() { panicked <- recover() }()

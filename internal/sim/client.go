@@ -81,7 +81,7 @@ func (c *Client) Connect(n *Node, opts ...func(*redis.Options)) redis.UniversalC
 	}
 	if options.PoolSize < defaultPoolSize {
 		c.world.smallPool = true
-		flushTimerPool()
+		FlushPools()
 	}
 	rdb := redis.NewClient(options)
 	c.rdbs = append(c.rdbs, rdb)

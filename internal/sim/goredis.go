@@ -39,10 +39,10 @@ func Delay(d time.Duration) HookFunc {
 	}
 }
 
-// flushTimerPool empties the process-wide sync.Pool of timers that go-redis uses while waiting for
-// a connection. Using a timer outside the bubble that created it is a fatal error. A sync.Pool
-// drops its items after two garbage collections.
-func flushTimerPool() {
+// FlushPools empties every sync.Pool, such as that of the timers with which go-redis waits for a
+// connection. Using a timer outside the bubble that created it is a fatal error. A sync.Pool drops
+// its items after two garbage collections.
+func FlushPools() {
 	runtime.GC()
 	runtime.GC()
 }
