@@ -7,9 +7,11 @@ import (
 
 	redisv8 "github.com/go-redis/redis/v8"
 	redigo "github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	watchdog "example.com/redislock/04-watchdog"
 	"example.com/redislock/docs/locktest"
 )
 
@@ -53,6 +55,37 @@ func newWithWaiting(env locktest.Env) locktest.TryLock {
 		unlock, err := locker.Lock(ctx, env.Name, env.TTL)
 		return locktest.Lock{Unlock: unlock}, err
 	}
+}
+
+func newWithPolling(env locktest.Env) locktest.TryLock {
+	return func(ctx context.Context) (locktest.Lock, error) {
+		mutex, err := tryMutex(ctx, env.Redis, env.Name, env.TTL)
+		if err != nil {
+			return locktest.Lock{}, err
+		}
+		lost := make(chan struct{})
+		go func() {
+			defer close(lost)
+			for mutex.IsHeld() { // false after Unlock too
+				time.Sleep(env.TTL / 1000)
+			}
+		}()
+		return locktest.Lock{Unlock: mutex.Unlock, Lost: lost}, nil
+	}
+}
+
+// mutex is chapter 04's lock, with a flag in place of its context.
+type mutex struct{ *watchdog.Lease }
+
+func tryMutex(ctx context.Context, rdb *redis.Client, name string, ttl time.Duration) (mutex, error) {
+	lease, err := watchdog.TryLock(ctx, rdb, name, ttl)
+	return mutex{lease}, err
+}
+
+func (m mutex) IsHeld() bool { return m.Context().Err() == nil }
+
+func TestPollingRecipe(t *testing.T) {
+	locktest.Test(t, locktest.Adapter{New: newWithPolling, Renews: true, ReportsLoss: true})
 }
 
 // With every recipe, the faults reach the textbook lock and expose its weaknesses, and no more.
