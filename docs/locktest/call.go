@@ -40,7 +40,6 @@ type call struct {
 	// Valid once done is closed.
 	err         error
 	abnormalEnd string // describes a panic or a Goexit
-	exited      bool   // it was a Goexit
 }
 
 // start runs fn until it returns or blocks.
@@ -58,7 +57,6 @@ func (c *call) run(fn func() error) {
 		if value := recover(); value != nil {
 			c.abnormalEnd = fmt.Sprintf("%s panicked: %v\n\n%s", c.name, value, debug.Stack())
 		} else if !returned {
-			c.exited = true
 			c.abnormalEnd = c.name + " called t.Fatal or runtime.Goexit; return an error instead"
 		}
 	}()

@@ -60,6 +60,12 @@ func TestUnusualLocksPass(t *testing.T) {
 			return nil
 		}),
 		"panics without Redis": ifDownAtStart(func(locktest.Env) locktest.TryLock { panic("down") }),
+		"returns a broken locker without Redis": ifDownAtStart(func(locktest.Env) locktest.TryLock {
+			return calling(func() { panic("nil locker") }).New(locktest.Env{})
+		}),
+		"connects in the background": ifDownAtStart(func(locktest.Env) locktest.TryLock {
+			return calling(tickForever).New(locktest.Env{})
+		}),
 		"waits for Redis": ifDownAtStart(func(env locktest.Env) locktest.TryLock {
 			for env.Redis.Ping(context.Background()).Err() != nil {
 				time.Sleep(10 * time.Second)

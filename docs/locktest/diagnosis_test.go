@@ -53,7 +53,8 @@ func TestOneBugGetsOneCause(t *testing.T) {
 		{"liveness bug in LateExtend", "outlives", leaksOnTimeout.adapter()},
 		{"liveness bug in ReleaseAfterLoss", "already ended", unbufferedStop},
 		{"liveness bug in LateRelease", "retries without limit", insistsOnDelete.adapter()},
-		{"safety bug in LostKey", "recreates", renewsByAcquiring.adapter()},
+		{"safety bug in LostKey", "recreates", renewsByAcquiring(3).adapter()},
+		{"safety bug in LostKey", "recreates", renewsByAcquiring(20).adapter()},
 		{"safety bug in PartitionedHolder", "deadline is missing", noDeadline.adapter()},
 		{"liveness bug in MutualExclusion", "outlives", calling(func() { go tickForever() })},
 	} {
@@ -349,15 +350,6 @@ var (
 			time.Sleep(time.Second)
 		}
 	}}
-	renewsByAcquiring = parts{reportsLoss: true, watch: func(h hold) {
-		deadline := time.AfterFunc(h.TTL/2, h.lost)
-		for h.sleep(h.TTL / 3) {
-			if h.renew(h.TTL) != nil && h.acquire() != nil {
-				return
-			}
-			deadline.Reset(h.TTL / 2)
-		}
-	}}
 	microseconds = parts{watch: func(h hold) {
 		for h.sleep(h.TTL / 3) {
 			_ = h.renew(1000 * h.TTL)
@@ -369,6 +361,19 @@ var (
 		}
 	}}
 )
+
+// renewsByAcquiring renews n times in each TTL, and acquires a missing key again.
+func renewsByAcquiring(n time.Duration) parts {
+	return parts{reportsLoss: true, watch: func(h hold) {
+		deadline := time.AfterFunc(h.TTL/2, h.lost)
+		for h.sleep(h.TTL / n) {
+			if h.renew(h.TTL) != nil && h.acquire() != nil {
+				return
+			}
+			deadline.Reset(h.TTL / 2)
+		}
+	}}
+}
 
 func bareExpire(h hold) {
 	for h.sleep(h.TTL / 3) {

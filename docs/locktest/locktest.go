@@ -130,8 +130,8 @@ const maxFaultedCommands = 12
 func (s scenario) explore(t *testing.T, adapter Adapter, sequence sequence) finding {
 	var worst finding
 	for position := 1; position <= maxFaultedCommands; position++ {
-		tr := newTrial(s, adapter, position)
-		f := tr.run(t, sequence)
+		tr := newTrial(t, s, adapter, position)
+		f := tr.run(sequence)
 		worst = worse(worst, f)
 		if f.endsScenario() || !tr.faultFired.Load() {
 			break

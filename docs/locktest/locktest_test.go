@@ -139,14 +139,6 @@ func TestFaultThatNeverFiresIsAnError(t *testing.T) {
 	assert.Contains(t, result.Report, "the fault never fired")
 }
 
-func TestFatalWhileRedisIsDownIsExplained(t *testing.T) {
-	result := resultOf(t, ifDownAtStart(func(locktest.Env) locktest.TryLock {
-		runtime.Goexit()
-		return nil
-	}), "RedisDown")
-	assert.Contains(t, result.Report, "return nil instead")
-}
-
 func TestSkipped(t *testing.T) {
 	adapter := locktest.Adapter{New: chapter("01"), Skip: []string{"LateRelease"}}
 	assert.Equal(t, locktest.Skipped, resultOf(t, adapter, "LateRelease").Status)
@@ -182,21 +174,35 @@ func TestCleanupStopsBackgroundGoroutine(t *testing.T) {
 	}})
 }
 
-func TestBugFailsTheCallersTest(t *testing.T) {
+// failingOutput tests the adapter in a child process, where t must fail, and returns the output.
+func failingOutput(t *testing.T, adapter locktest.Adapter) string {
 	const childEnv = "LOCKTEST_CHILD"
 	if os.Getenv(childEnv) != "" {
-		locktest.Test(t, locktest.Adapter{New: chapter("02")})
-		return
+		locktest.Test(t, adapter)
+		t.SkipNow()
 	}
 	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), childEnv+"=1")
 	out, err := cmd.CombinedOutput()
 	require.Error(t, err)
-	assert.Contains(t, string(out), "--- FAIL: "+t.Name()+"/PauseDuringRelease")
-	assert.Contains(t, string(out), "chapter 03-safe-release")
-	assert.Regexp(t, `(?s)verdict: unsafe.*likely bug.*verdict: unsafe[^\n]*\nFAIL\n`, string(out))
-	assert.NotContains(t, string(out), "LostReleaseReply", "it follows from PauseDuringRelease")
-	assert.Contains(t, string(out), "failed to dial", "go-redis's logger must stay enabled")
+	return string(out)
+}
+
+func TestAssertionWhileRedisIsDownIsExplained(t *testing.T) {
+	out := failingOutput(t, ifDownAtStart(func(env locktest.Env) locktest.TryLock {
+		t.Error("cannot connect")
+		return counterLock(env)
+	}))
+	assert.Contains(t, out, "return nil instead")
+}
+
+func TestBugFailsTheCallersTest(t *testing.T) {
+	out := failingOutput(t, locktest.Adapter{New: chapter("02")})
+	assert.Contains(t, out, "--- FAIL: "+t.Name()+"/PauseDuringRelease")
+	assert.Contains(t, out, "chapter 03-safe-release")
+	assert.Regexp(t, `(?s)verdict: unsafe.*likely bug.*verdict: unsafe[^\n]*\nFAIL\n`, out)
+	assert.NotContains(t, out, "LostReleaseReply", "it follows from PauseDuringRelease")
+	assert.Contains(t, out, "failed to dial", "go-redis's logger must stay enabled")
 }
 
 func TestPassPrintsItsVerdict(t *testing.T) {

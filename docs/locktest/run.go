@@ -6,7 +6,6 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
-	"testing"
 	"time"
 
 	"example.com/redislock/internal/sim"
@@ -24,12 +23,12 @@ const stallReport = "virtual time cannot advance: the lock is blocked on a sync.
 
 // run executes the sequence in a synctest bubble, and watches that bubble in real time. A stalled
 // one cannot be stopped, so it is abandoned.
-func (tr *trial) run(t *testing.T, s sequence) finding {
+func (tr *trial) run(s sequence) finding {
 	defer flushPools()
 	panicked := make(chan any, 1)
 	go func() {
 		defer func() { panicked <- recover() }()
-		sim.Run(t, func(w *sim.World) {
+		sim.Run(tr.t, func(w *sim.World) {
 			tr.bubble.Store(bubbleLabel.FindString(string(debug.Stack())))
 			tr.simulate(w, s)
 		})

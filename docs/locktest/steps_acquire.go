@@ -64,42 +64,42 @@ func pauseDuringTakeover(tr *trial) {
 func redisDown(tr *trial) {
 	tr.redis.Crash()
 	defer tr.redis.Restart()
-	expectFailClosed(tr, failsOpen)
+	expectFailClosed(tr)
 }
 
-// downAtStart starts A again while Redis is down. It may refuse to start, or wait for Redis.
+// downAtStart starts A again while Redis is down. A may refuse to start, panic or wait for Redis.
+// It only must not acquire the lock.
 func downAtStart(tr *trial) {
 	tr.redis.Crash()
 	tr.a.note("starts")
-	boot := tr.a.startBoot()
-	defer func() {
-		tr.redis.Restart()
-		boot.await() // Let a constructor that waits for Redis finish.
-	}()
-	if boot.blocks() {
-		return
+	failedBefore := tr.t.Failed()
+	started := tr.a.startBoot().await() == "" && tr.a.tryLock != nil
+	if tr.t.Failed() && !failedBefore {
+		tr.abort("Adapter.New failed the test because Redis is down; return nil instead")
 	}
-	if boot.exited {
-		tr.abort("Adapter.New called t.Fatal because Redis is down; return nil instead")
+	if started {
+		if attempt := tr.a.startAcquire(); attempt.await() == "" && attempt.acquired() {
+			tr.fail(safety, startsWithoutLock, notStored)
+		}
 	}
-	if tr.a.tryLock != nil {
-		expectFailClosed(tr, startsWithoutLock)
-	}
+	tr.conclude(finding{severity: passed}) // whatever the failed start has left running
 }
 
 func redisRejectsCommands(tr *trial) {
 	tr.redis.FailCommands("OOM command not allowed")
 	defer tr.redis.Recover()
-	expectFailClosed(tr, failsOpen)
+	expectFailClosed(tr)
 }
 
-func expectFailClosed(tr *trial, c cause) {
+const notStored = "A acquires the lock although Redis has not stored it"
+
+func expectFailClosed(tr *trial) {
 	attempt := tr.a.startAcquire()
 	if attempt.blocks() {
 		tr.fail(liveness, retriesForever, attempt.blockage())
 	}
 	if attempt.acquired() {
-		tr.fail(safety, c, "A acquires the lock although Redis has not stored it")
+		tr.fail(safety, failsOpen, notStored)
 	}
 }
 

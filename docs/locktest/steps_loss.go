@@ -7,7 +7,7 @@ func lostKey(tr *trial) {
 	if tr.a.awaitLoss(held, tr.ttl/2) {
 		tr.abort("Lock.Lost is closed although A holds the lock and nothing has failed")
 	}
-	tr.mustTakeOver(tr.b)
+	takeOverAtOnce(tr)
 	if !tr.a.awaitLoss(held, tr.ttl) {
 		tr.a.note("keeps working")
 		tr.fail(safety, silentLoss, "a full TTL after losing its key, A has not been told")
@@ -17,13 +17,20 @@ func lostKey(tr *trial) {
 // lostKeyFreeAgain lets B release before A's next renewal, which then finds no key.
 func lostKeyFreeAgain(tr *trial) {
 	held := tr.a.acquire()
-	next := tr.takeOver(tr.b, tr.newCaller())
-	tr.b.requireExpired(next)
-	tr.b.release(next)
+	tr.b.awaitRelease(tr.b.startUnlock(tr.b.ctx, takeOverAtOnce(tr)))
 	if !tr.a.awaitLoss(held, tr.ttl) {
 		tr.a.note("keeps working")
 		tr.fail(safety, recreatedKey, "B has held the lock in the meantime, and A has not been told")
 	}
+}
+
+// takeOverAtOnce lets A's key vanish and B acquire before a renewal can recreate the key.
+func takeOverAtOnce(tr *trial) *attempt {
+	tr.sleep(tr.ttl / 97) // an unlikely instant for a renewal
+	tr.redis.JumpClock(2 * tr.ttl)
+	next := tr.b.startAcquire()
+	tr.b.requireExpired(next)
+	return next
 }
 
 func partitionedHolder(tr *trial) {

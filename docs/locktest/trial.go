@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"slices"
 	"sync/atomic"
+	"testing"
 	"testing/synctest"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 
 // trial is one execution of a sequence, with one Redis and three processes.
 type trial struct {
+	t        *testing.T // the caller's test
 	scenario scenario
 	adapter  Adapter
 	ttl      time.Duration
@@ -34,8 +36,9 @@ type trial struct {
 	bubble     atomic.Value // the bubble's label in a stack trace
 }
 
-func newTrial(s scenario, adapter Adapter, position int) *trial {
+func newTrial(t *testing.T, s scenario, adapter Adapter, position int) *trial {
 	return &trial{
+		t:        t,
 		scenario: s,
 		adapter:  adapter,
 		ttl:      cmp.Or(adapter.TTL, defaultTTL),

@@ -63,21 +63,27 @@ func newWithPolling(env locktest.Env) locktest.TryLock {
 		if err != nil {
 			return locktest.Lock{}, err
 		}
-		lost := make(chan struct{})
+		held, stop := context.WithCancel(context.Background())
 		go func() {
-			defer close(lost)
-			for mutex.IsHeld() { // false after Unlock too
+			defer stop()
+			for held.Err() == nil && mutex.IsHeld() {
 				time.Sleep(env.TTL / 1000)
 			}
 		}()
-		return locktest.Lock{Unlock: mutex.Unlock, Lost: lost}, nil
+		unlock := func(ctx context.Context) error {
+			stop()
+			return mutex.Unlock(ctx)
+		}
+		return locktest.Lock{Unlock: unlock, Lost: held.Done()}, nil
 	}
 }
 
 // mutex is chapter 04's lock, with a flag in place of its context.
 type mutex struct{ *watchdog.Lease }
 
-func tryMutex(ctx context.Context, rdb *redis.Client, name string, ttl time.Duration) (mutex, error) {
+func tryMutex(
+	ctx context.Context, rdb *redis.Client, name string, ttl time.Duration,
+) (mutex, error) {
 	lease, err := watchdog.TryLock(ctx, rdb, name, ttl)
 	return mutex{lease}, err
 }
