@@ -20,6 +20,10 @@ type workspace struct {
 
 // newWorkspace writes a go.work for the repository at root into tempDir.
 func newWorkspace(root, tempDir string) (workspace, error) {
+	root, err := filepath.EvalSymlinks(root) // as the go command does
+	if err != nil {
+		return workspace{}, err
+	}
 	out, err := output(root, "go", "list", "-m", "-f={{.GoVersion}}", repo.ModulePath)
 	if err != nil {
 		return workspace{}, err
@@ -46,7 +50,12 @@ func releasedModule(root, goLine string) (string, error) {
 	inputs := sha256.Sum256(fmt.Append(nil, releases, goLine, repo.ModulePath))
 	dir := filepath.Join(cache, fmt.Sprintf("redislock-releases-%x", inputs[:4]))
 	if exists(dir) {
-		return dir, nil
+		if exists(filepath.Join(dir, "go.mod")) {
+			return dir, nil
+		}
+		if err := os.RemoveAll(dir); err != nil { // A cache cleaner has emptied it.
+			return "", err
+		}
 	}
 
 	// Another process may be doing the same, so the directory must appear atomically.
