@@ -25,16 +25,16 @@ const (
 	RequiredTests
 )
 
-// runFlag selects the tests to run with the given mutations.
-func (s Scope) runFlag(mutations ...Mutation) string {
+// tests names the tests to run with the given mutations. None means all.
+func (s Scope) tests(mutations ...Mutation) []string {
 	if s == AllTests {
-		return "-run=^Test" // not the examples, which can panic on an error
+		return nil
 	}
 	var tests []string
 	for _, m := range mutations {
 		tests = append(tests, m.Fails...)
 	}
-	return gotest.RunFlag(tests...)
+	return tests
 }
 
 // Check verifies that the chapter's tests pass without a mutation, and fail as listed with each.
@@ -44,7 +44,7 @@ func Check(r *repo.Repo, ch repo.Chapter, scope Scope, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	baseline, err := testWith(r, ch, ch.Code, scope.runFlag(mutations...))
+	baseline, err := testWith(r, ch, ch.Code, scope.tests(mutations...))
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (m Mutation) check(r *repo.Repo, ch repo.Chapter, scope Scope) error {
 	if err != nil {
 		return err
 	}
-	result, err := testWith(r, ch, mutant.Code, scope.runFlag(m))
+	result, err := testWith(r, ch, mutant.Code, scope.tests(m))
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func Show(r *repo.Repo, ch repo.Chapter, n int, out io.Writer, pen term.Pen) err
 	fmt.Fprintln(out, pen.Bold(m.Decl+" in "+ch.CodeDir+"/"+mutant.File))
 	textdiff.Render(out, mutant.Diff, pen)
 
-	result, err := testWith(r, ch, mutant.Code, gotest.RunFlag(m.Fails[0]))
+	result, err := testWith(r, ch, mutant.Code, m.Fails[:1])
 	if err != nil {
 		return err
 	}

@@ -99,6 +99,6 @@ func TestEven(t *testing.T) { t.Run("two", func(t *testing.T) { if Two()%2 != 0 
 
 func TestGoCommandErrorIsNotATestFailure(t *testing.T) {
 	r := repotest.New(t, gosource.Files{"go.mod": "module x\n\nno such directive\n"})
-	_, err := testWith(r, r.Chapters[0], r.Chapters[0].Code, "-run=Test")
+	_, err := testWith(r, r.Chapters[0], r.Chapters[0].Code, nil)
 	assert.ErrorContains(t, err, "go test did not start:\ngo: errors parsing go.mod")
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"example.com/redislock/internal/term"
@@ -13,9 +14,10 @@ import (
 	"example.com/redislock/internal/tools/repo"
 )
 
-// testWith runs the chapter's tests that runFlag selects, as if its package consisted of code.
+// testWith runs the named tests, or all if there are none, as if the chapter's package consisted of
+// code.
 func testWith(
-	r *repo.Repo, ch repo.Chapter, code gosource.Files, runFlag string,
+	r *repo.Repo, ch repo.Chapter, code gosource.Files, tests []string,
 ) (gotest.Result, error) {
 	dir, err := os.MkdirTemp("", "redislock-overlay-")
 	if err != nil {
@@ -29,9 +31,8 @@ func testWith(
 
 	// -short skips the comparison with recorded timelines, which fails for harmless changes too.
 	erase := term.Progress("compiling and running the tests ...")
-	result, err := gotest.Run(r, repo.CleanEnv(),
-		"-overlay", overlay, "-vet=off", "-short", "-timeout=3m", runFlag,
-		"./"+ch.CodeDir, "./"+ch.Dir) // The scenarios are in the chapter's folder.
+	args := []string{"-overlay", overlay, "-vet=off", "-short", "-timeout=3m"}
+	result, err := gotest.Run(r, repo.CleanEnv(), append(args, selectTests(r, ch, tests)...)...)
 	erase()
 	if err != nil {
 		return gotest.Result{}, err
@@ -44,6 +45,22 @@ func testWith(
 	}
 	result.Output = strings.ReplaceAll(result.Output, dir+string(filepath.Separator), ch.CodeDir+"/")
 	return result, nil
+}
+
+// selectTests returns the arguments with which go test runs the named tests, or all.
+func selectTests(r *repo.Repo, ch repo.Chapter, tests []string) []string {
+	packages := []string{"./" + ch.CodeDir, "./" + ch.Dir} // The scenarios are in the latter.
+	if len(tests) == 0 {
+		return append(packages, "-run=^Test") // not the examples, which can panic on an error
+	}
+	// lock_test.go stands alone, and compiles much faster than the contract and the scenarios.
+	file := "./" + ch.CodeDir + "/lock_test.go"
+	text, _ := gosource.ReadText(r.Path(file))
+	isElsewhere := func(test string) bool { return !strings.Contains(text, "func "+test+"(") }
+	if slices.ContainsFunc(tests, isElsewhere) {
+		return append(packages, gotest.RunFlag(tests...))
+	}
+	return []string{file, gotest.RunFlag(tests...)}
 }
 
 // writeOverlay writes code into dir and returns the path of a file for the -overlay flag.
