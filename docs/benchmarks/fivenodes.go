@@ -42,7 +42,7 @@ func twoNodesSlow(t redistest.T, nodes servers) condition {
 func fiveNodes(t redistest.T, w workload) *table {
 	nodes := startServers(t, 5)
 	delayed := nodes.connect(t, calibratedNetwork(t, nodes[0].Addr()))
-	out := newTable(column{title: "condition: lock"}, colCycle, colVsRaw, colRequests, colKeysLeft)
+	out := newTable(column{title: "condition: lock"}, colVsRaw, colRequests, colKeysLeft)
 	out.notef("Measured round trip in the 0.5 ms rows (median `PING`): %.2f ms.",
 		roundTripMillis(t, delayed[0], calibrationPings))
 	for _, c := range []condition{
@@ -86,10 +86,11 @@ func (c condition) measure(t redistest.T, nodes servers, load batchLoad, out *ta
 		nodes.flush(t)
 	}
 
+	out.notef("%s: a raw cycle took %.2f ms.", c.name, median(raw.times))
 	for _, s := range stats[1:] { // raw is only the baseline
 		name := c.name + ": " + s.lock.name
 		cycles := float64(s.cycles)
-		out.addRow(name, median(s.times), medianRatio(s.times, raw.times),
+		out.addRow(name, medianRatio(s.times, raw.times),
 			s.requests/cycles, 100*float64(s.keysLeft)/cycles)
 		out.noteFailures(name, s.failed, s.cycles)
 	}

@@ -18,11 +18,12 @@ func latency(t redistest.T, w workload) *table {
 		times[i] = append(times[i], cycleMillis(t, clients[i], w.latency.cycles))
 	}
 
-	out := newTable(colLock, colCycle, colVsRaw)
+	out := newTable(colLock, colVsRaw)
 	raw := times[0]
 	for i, l := range locks {
-		out.addRow(l.name, median(times[i]), medianRatio(times[i], raw))
+		out.addRow(l.name, medianRatio(times[i], raw))
 	}
-	out.notef("Measured round trip (median `PING`): %.2f ms.", median(roundTrips))
+	out.notef("A raw cycle took %.2f ms. Measured round trip (median `PING`): %.2f ms.",
+		median(raw), median(roundTrips))
 	return out
 }

@@ -25,7 +25,6 @@ type column struct {
 var (
 	colLock     = column{title: "lock"}
 	colVsRaw    = column{title: "× raw", format: "%.2f"}
-	colCycle    = column{title: "cycle, ms", format: "%.2f"}
 	colMax      = column{title: "max", format: "%.0f"}
 	colRequests = column{title: "requests", format: "%.1f"}
 )

@@ -9,8 +9,6 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-var colCycleRate = column{title: "cycles per second", format: "%.0f"}
-
 // throughputStats accumulates one lock's rounds.
 type throughputStats struct {
 	rates             []float64 // cycles per second, per round
@@ -44,10 +42,10 @@ func throughput(t redistest.T, w workload) *table {
 	}
 
 	raw := stats[0]
-	out := newTable(colLock, colCycleRate, colVsRaw, colRequests)
+	out := newTable(colLock, colVsRaw, colRequests)
+	out.notef("Raw ran %.0f cycles per second.", median(raw.rates))
 	for i, s := range stats {
-		out.addRow(locks[i].name, median(s.rates), medianRatio(s.rates, raw.rates),
-			s.requests/float64(s.completed))
+		out.addRow(locks[i].name, medianRatio(s.rates, raw.rates), s.requests/float64(s.completed))
 		out.noteFailures(locks[i].name, s.failed, s.failed+s.completed)
 	}
 	return out

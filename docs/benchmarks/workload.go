@@ -32,9 +32,9 @@ var fullWorkload = workload{
 	latency:     batchLoad{rounds: 25, cycles: 50},
 	uncontended: batchLoad{rounds: 20, cycles: 200},
 	fiveNodes:   batchLoad{rounds: 11, cycles: 50},
-	throughput:  concurrentLoad{rounds: 9, workers: 64, duration: 250 * time.Millisecond},
-	contended:   concurrentLoad{rounds: 3, workers: 32, duration: 1500 * time.Millisecond},
-	handover:    concurrentLoad{rounds: 2, workers: 30, duration: 200 * time.Millisecond},
+	throughput:  concurrentLoad{rounds: 21, workers: 64, duration: 250 * time.Millisecond},
+	contended:   concurrentLoad{rounds: 5, workers: 32, duration: 1500 * time.Millisecond},
+	handover:    concurrentLoad{rounds: 8, workers: 30, duration: 200 * time.Millisecond},
 	leases:      10_000,
 	leaseTTL:    18 * time.Second,
 }
