@@ -15,7 +15,7 @@ import (
 	"example.com/redislock/internal/locks"
 )
 
-// The scenarios that are not listed here fail in diagnosis_test.go or in internal/examples/spotthebug.
+// The scenarios not listed here fail in diagnosis_test.go or in internal/examples/spotthebug.
 func TestScenariosFindTheirBugs(t *testing.T) {
 	for scenario, adapter := range map[string]locktest.Adapter{
 		"PauseDuringAcquire":     {New: stateless(existsThenSet)},

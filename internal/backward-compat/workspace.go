@@ -94,9 +94,10 @@ func writeReleases(root, dir, goLine string) error {
 
 // withCurrentImports makes released code import this repository by its present module path.
 func withCurrentImports(code gosource.Files) gosource.Files {
+	const original, current = `"` + repo.OriginalModulePath + "/", `"` + repo.ModulePath + "/"
 	updated := gosource.Files{}
 	for name, text := range code {
-		updated[name] = strings.ReplaceAll(text, `"`+repo.OriginalModulePath+"/", `"`+repo.ModulePath+"/")
+		updated[name] = strings.ReplaceAll(text, original, current)
 	}
 	return updated
 }

@@ -99,7 +99,8 @@ func checkLocksCompile() error {
 	}
 	if out, err := exec.Command("go", args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("some locks do not compile (%w):\n\n%s\n"+
-			"Only shared declarations are copied, so finish a rename with search and replace", err, out)
+			"Only shared declarations are copied, so finish a rename with search and replace",
+			err, out)
 	}
 	return nil
 }

@@ -12,8 +12,8 @@
 //   - chapters/NN/testdata/alternative.go, the same functions written in another correct way.
 //   - The entry "NN" in mistakes_test.go: wrong solutions, written as edits to the reference.
 //
-// "go run ./internal/tools/maketargets exercises" tests the judges in turn. Each must accept the alternative
-// solution and reject every wrong one.
+// "go run ./internal/tools/maketargets exercises" tests the judges in turn. Each must accept the
+// alternative solution and reject every wrong one.
 package exercise
 
 import (
