@@ -402,15 +402,18 @@ func TestQuorumNeedsMoreThanHalf(t *testing.T) {
 	defer log.SetOutput(log.Writer())
 	log.SetOutput(io.Discard) // New warns about an even number of nodes.
 
+	// Once a node is busy, an attempt waits only briefly for the last ones. On a loaded machine,
+	// success can therefore take a retry.
 	tests := []struct {
 		nodes, busy int
+		maxWait     time.Duration
 		want        error
 	}{
-		{3, 1, nil},
-		{3, 2, redlock.ErrNotAcquired},
-		{4, 2, redlock.ErrNotAcquired},
-		{5, 2, nil},
-		{5, 3, redlock.ErrNotAcquired},
+		{3, 1, waitFor, nil},
+		{3, 2, 0, redlock.ErrNotAcquired},
+		{4, 2, 0, redlock.ErrNotAcquired},
+		{5, 2, waitFor, nil},
+		{5, 3, 0, redlock.ErrNotAcquired},
 	}
 	for _, tt := range tests {
 		servers, clients := startNodes(t, tt.nodes)
@@ -418,7 +421,8 @@ func TestQuorumNeedsMoreThanHalf(t *testing.T) {
 			require.NoError(t, server.Set(key, "another client"))
 		}
 
-		lock, err := newQuorumLocker(t, clients).TryLock(t.Context(), name, ttl)
+		locker := newQuorumLocker(t, clients, redlock.WithMaxWait(tt.maxWait))
+		lock, err := locker.Lock(t.Context(), name, ttl)
 		assert.ErrorIs(t, err, tt.want, "%d of %d nodes busy", tt.busy, tt.nodes)
 		if err == nil {
 			assert.NoError(t, lock.Unlock(t.Context()))

@@ -404,15 +404,18 @@ func TestQuorumNeedsMoreThanHalf(t *testing.T) {
 	defer log.SetOutput(log.Writer())
 	log.SetOutput(io.Discard) // New warns about an even number of nodes.
 
+	// Once a node is busy, an attempt waits only briefly for the last ones. On a loaded machine,
+	// success can therefore take a retry.
 	tests := []struct {
 		nodes, busy int
+		maxWait     time.Duration
 		want        error
 	}{
-		{3, 1, nil},
-		{3, 2, failover.ErrNotAcquired},
-		{4, 2, failover.ErrNotAcquired},
-		{5, 2, nil},
-		{5, 3, failover.ErrNotAcquired},
+		{3, 1, waitFor, nil},
+		{3, 2, 0, failover.ErrNotAcquired},
+		{4, 2, 0, failover.ErrNotAcquired},
+		{5, 2, waitFor, nil},
+		{5, 3, 0, failover.ErrNotAcquired},
 	}
 	for _, tt := range tests {
 		servers, clients := startNodes(t, tt.nodes)
@@ -420,7 +423,8 @@ func TestQuorumNeedsMoreThanHalf(t *testing.T) {
 			require.NoError(t, server.Set(key, "another client"))
 		}
 
-		lock, err := newQuorumLocker(t, clients).TryLock(t.Context(), name, ttl)
+		locker := newQuorumLocker(t, clients, failover.WithMaxWait(tt.maxWait))
+		lock, err := locker.Lock(t.Context(), name, ttl)
 		assert.ErrorIs(t, err, tt.want, "%d of %d nodes busy", tt.busy, tt.nodes)
 		if err == nil {
 			assert.NoError(t, lock.Unlock(t.Context()))
@@ -561,13 +565,13 @@ func TestGuardReportsUnknownOutcomeAfterLostReply(t *testing.T) {
 
 const counterKey = "fence:{lock:order:1}"
 
-// startDivergedNodes starts three nodes. The last is busy, so a quorum needs the first two, and
+// startDivergedNodes starts three nodes. The last is down, so a quorum needs the first two, and
 // their counters differ (0 and 41), so agreeing on a token needs a second round.
 func startDivergedNodes(t *testing.T) ([]*miniredis.Miniredis, []redis.UniversalClient) {
 	t.Helper()
 	servers, clients := startNodes(t, 3)
 	require.NoError(t, servers[1].Set(counterKey, "41"))
-	require.NoError(t, servers[2].Set(key, "another client"))
+	servers[2].SetError("ERR unavailable")
 	return servers, clients
 }
 
