@@ -58,7 +58,7 @@ func Test(t *testing.T, adapter Adapter) {
 			}
 		})
 	}
-	// The timelines and the lock's own logs can bury the first one.
+	// Repeat the verdict, because the timelines and the lock's own logs may fill the screen.
 	verdictLine, _, _ := strings.Cut(text, "\n")
 	fmt.Fprintln(out, verdictLine)
 }

@@ -82,7 +82,8 @@ func downAtStart(tr *trial) {
 			tr.fail(safety, startsWithoutLock, notStored)
 		}
 	}
-	tr.conclude(finding{severity: passed}) // whatever the failed start has left running
+	// Conclude now, so that goroutines leaked by a failed start do not count against the lock.
+	tr.conclude(finding{severity: passed})
 }
 
 func redisRejectsCommands(tr *trial) {

@@ -17,7 +17,9 @@ func lostKey(tr *trial) {
 // lostKeyFreeAgain lets B release before A's next renewal, which then finds no key.
 func lostKeyFreeAgain(tr *trial) {
 	held := tr.a.acquire()
-	tr.b.awaitRelease(tr.b.startUnlock(tr.b.ctx, takeOverAtOnce(tr)))
+	next := takeOverAtOnce(tr)
+	release := tr.b.startUnlock(tr.b.ctx, next) // startRelease would first let time pass
+	tr.b.awaitRelease(release)
 	if !tr.a.awaitLoss(held, tr.ttl) {
 		tr.a.note("keeps working")
 		tr.fail(safety, recreatedKey, "B has held the lock in the meantime, and A has not been told")
