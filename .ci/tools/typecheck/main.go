@@ -17,8 +17,8 @@ func main() {
 	failed := false
 	for _, goos := range os.Args[2:] {
 		pkgs, err := packages.Load(&packages.Config{
-			Mode: packages.NeedName | packages.NeedImports | packages.NeedDeps |
-				packages.NeedTypes | packages.NeedSyntax | packages.NeedTypesInfo,
+			// Without NeedDeps, the go command would compile the dependencies.
+			Mode:  packages.NeedName | packages.NeedImports | packages.NeedDeps | packages.NeedTypes,
 			Dir:   os.Args[1],
 			Tests: true,
 			Env:   append(os.Environ(), "GOOS="+goos, "CGO_ENABLED=0"),
