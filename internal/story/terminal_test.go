@@ -22,7 +22,8 @@ func runInTerminal(t *testing.T, command string) string {
 	}
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
 	cmd.Dir = "../.."
-	cmd.Env = append(os.Environ(), "NO_COLOR=1", "REDISLOCK_COLOUR=", "GOFLAGS=-vet=off")
+	cmd.Env = append(os.Environ(), "NO_COLOR=1", "REDISLOCK_COLOUR=",
+		"GOFLAGS=-vet=off "+os.Getenv("GOFLAGS"))
 	terminal, err := pty.Start(cmd)
 	require.NoError(t, err)
 	defer terminal.Close()
