@@ -102,3 +102,20 @@ func TestGoCommandErrorIsNotATestFailure(t *testing.T) {
 	_, err := testWith(r, r.Chapters[0], r.Chapters[0].Code, nil)
 	assert.ErrorContains(t, err, "go test did not start:\ngo: errors parsing go.mod")
 }
+
+func TestOnlyTheNeededTestsAreCompiled(t *testing.T) {
+	r := repotest.New(t, gosource.Files{
+		"01-one/production/lock.go":          "package one\n",
+		"01-one/production/lock_test.go":     "package one_test\nfunc TestUnlock() {}\n",
+		"01-one/production/contract_test.go": "package one_test\nfunc TestContract() {}\n",
+	})
+	compiled := func(tests ...string) []string {
+		args := selectTests(r, r.Chapters[0], tests)
+		return args[:len(args)-1] // without -run
+	}
+	assert.Equal(t, []string{"./01-one/production/lock_test.go"}, compiled("TestUnlock"))
+	assert.Equal(t, []string{"./01-one/production"}, compiled("TestContract/R4", "TestUnlock"))
+	both := []string{"./01-one/production", "./01-one"}
+	assert.Equal(t, both, compiled("TestUnlock", "TestLateDel"))
+	assert.Equal(t, both, compiled())
+}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"example.com/redislock/internal/term"
@@ -47,21 +46,30 @@ func testWith(
 	return result, nil
 }
 
-// selectTests returns the arguments with which go test runs the named tests, or all.
+// selectTests returns the arguments with which go test runs the named tests, or all. Compiling is
+// the slow part, so it selects no more code than those tests need.
 func selectTests(r *repo.Repo, ch repo.Chapter, tests []string) []string {
-	packages := []string{"./" + ch.CodeDir, "./" + ch.Dir} // The scenarios are in the latter.
+	lockPackage, scenarioPackage := "./"+ch.CodeDir, "./"+ch.Dir
 	if len(tests) == 0 {
-		return append(packages, "-run=^Test") // not the examples, which can panic on an error
+		return []string{lockPackage, scenarioPackage, "-run=^Test"} // Examples can panic.
 	}
-	// lock_test.go stands alone, and compiles much faster than the contract and the scenarios.
-	file := "./" + ch.CodeDir + "/lock_test.go"
-	text, _ := gosource.ReadText(r.Path(file))
-	isElsewhere := func(test string) bool { return !strings.Contains(text, "func "+test+"(") }
-	if slices.ContainsFunc(tests, isElsewhere) {
-		return append(packages, gotest.RunFlag(tests...))
+	run := gotest.RunFlag(tests...)
+	files, _ := gosource.ReadTests(r.Path(ch.CodeDir)) // go test reports the error
+	target := lockPackage + "/" + standaloneTests
+	for _, test := range tests {
+		decl, err := files.Find(topLevel(test))
+		if err != nil {
+			return []string{lockPackage, scenarioPackage, run}
+		}
+		if decl.File != standaloneTests {
+			target = lockPackage
+		}
 	}
-	return []string{file, gotest.RunFlag(tests...)}
+	return []string{target, run}
 }
+
+// standaloneTests compiles without the package's other tests, because people copy it.
+const standaloneTests = "lock_test.go"
 
 // writeOverlay writes code into dir and returns the path of a file for the -overlay flag.
 func writeOverlay(dir string, r *repo.Repo, ch repo.Chapter, code gosource.Files) (string, error) {
