@@ -121,7 +121,8 @@ func runOnServer(t *testing.T, ch locks.Chapter, c testCase, server *redistest.S
 		relaxed = 6
 	)
 	attempt := func(timeoutFactor int) result {
-		f := newFixture(ch, resetServer(t, server))
+		f := newFixture(ch, nil)
+		f.server = resetServer(caseT{t, f}, server)
 		defer f.stopWatchdogs()
 		f.timeoutFactor = timeoutFactor
 		return f.run(c)
