@@ -3,6 +3,7 @@ package spotthebug
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
@@ -17,6 +18,7 @@ import (
 func TestLocktestDiagnosesExercises(t *testing.T) {
 	correct := withAcquire(setNX)
 	reentryByOwner := withReentry((*manager).tryLockAs) // fixes exercise 13, and is exercise 14
+	scenarios := scenarioNames(t, correct)
 	for _, test := range []struct {
 		exercise int
 		scenario string
@@ -40,10 +42,10 @@ func TestLocktestDiagnosesExercises(t *testing.T) {
 		{26, "MutualExclusion", withAcquire(ignoreResult), correct},
 	} {
 		t.Run(fmt.Sprint(test.exercise, "_", test.scenario), func(t *testing.T) {
-			bug := diagnose(t, test.bug)[test.scenario]
+			bug := runOnly(t, test.bug, test.scenario, scenarios)
 			assert.Equal(t, locktest.Failed, bug.Status)
 			t.Log("\n" + bug.Report)
-			fix := diagnose(t, test.fix)[test.scenario]
+			fix := runOnly(t, test.fix, test.scenario, scenarios)
 			assert.Equal(t, locktest.Passed, fix.Status, fix.Report)
 		})
 	}
@@ -58,13 +60,23 @@ func TestLocktestRejectsWaitOfZero(t *testing.T) {
 	assert.ErrorContains(t, err, "cannot acquire a lock that should be free")
 }
 
-func diagnose(t *testing.T, adapter locktest.Adapter) map[string]locktest.Result {
-	t.Helper()
-	results, err := locktest.Run(t, adapter)
+func scenarioNames(t *testing.T, lock locktest.Adapter) []string {
+	results, err := locktest.Run(t, lock)
 	require.NoError(t, err)
-	byScenario := map[string]locktest.Result{}
+	var names []string
 	for _, result := range results {
-		byScenario[result.Scenario] = result
+		names = append(names, result.Scenario)
 	}
-	return byScenario
+	return names
+}
+
+// runOnly runs the named scenario and skips all the others.
+func runOnly(t *testing.T, lock locktest.Adapter, name string, all []string) locktest.Result {
+	t.Helper()
+	i := slices.Index(all, name)
+	require.NotEqual(t, -1, i, "there is no scenario %s", name)
+	lock.Skip = slices.Concat(all[:i], all[i+1:])
+	results, err := locktest.Run(t, lock)
+	require.NoError(t, err)
+	return results[i]
 }
