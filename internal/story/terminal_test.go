@@ -12,13 +12,15 @@ import (
 	"github.com/creack/pty"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/sim"
 )
 
 // runInTerminal runs a shell command in the repository's root, and returns what a terminal shows.
 func runInTerminal(t *testing.T, command string) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("runs the go command")
+	if testing.Short() || sim.RaceDetector {
+		t.Skip("runs the go command, which is slow and which the race detector cannot see into")
 	}
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
 	cmd.Dir = "../.."
