@@ -51,7 +51,8 @@ func testWith(
 func selectTests(r *repo.Repo, ch repo.Chapter, tests []string) []string {
 	lockPackage, scenarioPackage := "./"+ch.CodeDir, "./"+ch.Dir
 	if len(tests) == 0 {
-		return []string{lockPackage, scenarioPackage, "-run=^Test"} // Examples can panic.
+		// Leave out the examples, in which a mutated lock can panic and end the run.
+		return []string{lockPackage, scenarioPackage, "-run=^Test"}
 	}
 	run := gotest.RunFlag(tests...)
 	files, _ := gosource.ReadTests(r.Path(ch.CodeDir)) // go test reports the error
