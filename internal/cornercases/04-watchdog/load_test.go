@@ -17,10 +17,10 @@ import (
 	"example.com/redislock/internal/testenv"
 )
 
-// Up to ten thousand leases in one process survive a minute of renewals. The simulator's history
-// would be too slow for that, so this test uses miniredis directly. miniredis scans all keys
-// whenever time advances, so the leases are acquired in batches.
-func TestManyLeasesStayRenewed(t *testing.T) {
+// Ten thousand leases in one process survive a minute of renewals. The simulator's history would be
+// too slow for that, so this test uses miniredis directly. miniredis scans all keys whenever time
+// advances, so the leases are acquired in batches.
+func TestTenThousandLeasesStayRenewed(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestManyLeasesStayRenewed(t *testing.T) {
 		})
 		locker := watchdog.New(rdb)
 		var held []*watchdog.Lock
-		for i := range max(1000, testenv.LongRunSize(10_000)) {
+		for i := range 10_000 {
 			lock, err := locker.TryLock(ctx, fmt.Sprint("order:", i), ttl)
 			require.NoError(t, err)
 			held = append(held, lock)
