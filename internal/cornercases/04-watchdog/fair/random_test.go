@@ -21,11 +21,7 @@ import (
 // Five clients compete under random crashes, partitions and message loss. Every run must keep
 // mutual exclusion, FIFO order among the reachable waiters, and prompt handoffs.
 func TestRandomFaultsKeepFairness(t *testing.T) {
-	seeds := 20
-	if sim.RaceDetector {
-		seeds = 5
-	}
-	for seed := range max(seeds, testenv.LongRunSize(600)) {
+	for seed := range max(20, testenv.LongRunSize(600)) {
 		rng := rand.New(rand.NewPCG(uint64(seed), 0))
 		history := timeline.Run(t, func(w *sim.World) { runRandomScenario(w, rng) })
 
