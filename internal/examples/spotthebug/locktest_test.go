@@ -70,12 +70,13 @@ func scenarioNames(t *testing.T, lock locktest.Adapter) []string {
 	return names
 }
 
-// runOnly runs the named scenario and skips all the others.
+// runOnly skips all scenarios but the named one and the first. If a lock fails the first, locktest
+// runs no other, so a lock that is broken outright can pass for neither the bug nor the fix.
 func runOnly(t *testing.T, lock locktest.Adapter, name string, all []string) locktest.Result {
 	t.Helper()
 	i := slices.Index(all, name)
 	require.NotEqual(t, -1, i, "there is no scenario %s", name)
-	lock.Skip = slices.Concat(all[:i], all[i+1:])
+	lock.Skip = slices.DeleteFunc(slices.Clone(all[1:]), func(s string) bool { return s == name })
 	results, err := locktest.Run(t, lock)
 	require.NoError(t, err)
 	return results[i]
