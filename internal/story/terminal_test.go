@@ -19,13 +19,16 @@ import (
 // runInTerminal runs a shell command in the repository's root, and returns what a terminal shows.
 func runInTerminal(t *testing.T, command string) string {
 	t.Helper()
-	if testing.Short() || sim.RaceDetector {
-		t.Skip("runs the go command, which is slow and which the race detector cannot see into")
+	if testing.Short() {
+		t.Skip("runs the go command")
+	}
+	if sim.RaceDetector {
+		t.Skip("the race detector does not cover the child process")
 	}
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
 	cmd.Dir = "../.."
 	cmd.Env = append(os.Environ(), "NO_COLOR=1", "REDISLOCK_COLOUR=",
-		"GOFLAGS=-vet=off "+os.Getenv("GOFLAGS"))
+		"GOFLAGS="+os.Getenv("GOFLAGS")+" -vet=off -v=false")
 	terminal, err := pty.Start(cmd)
 	require.NoError(t, err)
 	defer terminal.Close()
