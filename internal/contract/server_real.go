@@ -40,6 +40,7 @@ func resetServer(t caseT, process *redistest.Server) *realServer {
 	}
 	s := &realServer{Server: process, t: t, admin: process.Client(t)}
 	s.RestoreMemory()
+	// Report to t.T, because the fixture would not print these errors.
 	require.NoError(t.T, s.admin.FlushAll(ctx).Err())
 	require.NoError(t.T, s.admin.ScriptFlush(ctx).Err())
 	return s

@@ -122,7 +122,7 @@ func (s *scheduler) shutDown() *History {
 	s.world.gate = nil
 	s.world.ended = true
 	s.world.mu.Unlock()
-	s.world.closeClients() // Otherwise they would all retry, which slows every schedule down.
+	s.world.closeClients() // First, so that the pending calls fail instead of retrying.
 	close(s.stopped)
 	return s.world.shutDown()
 }
