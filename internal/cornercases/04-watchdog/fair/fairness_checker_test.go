@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"example.com/redislock/internal/sim"
 )
@@ -21,10 +24,11 @@ type waiter struct {
 	queued              bool
 	firstPoll, lastPoll time.Duration
 	partitioned         bool // it may have lost its queue entry
+	left                bool // its latest command removed its queue entry
 }
 
 // entitled reports whether the fairness guarantee applies to the waiter.
-func (w *waiter) entitled() bool { return w.queued && !w.partitioned }
+func (w *waiter) entitled() bool { return w.queued && !w.partitioned && !w.left }
 
 // fairnessChecker replays a history and collects violations of FIFO order and prompt handoff.
 type fairnessChecker struct {
@@ -61,6 +65,9 @@ func (c *fairnessChecker) trackWaiter(e sim.Event) {
 			w.firstPoll = e.At
 		}
 		w.lastPoll = e.At
+		w.left = false
+	case e.Kind == sim.Command && e.Text == "release":
+		w.left = true
 	case e.Kind == sim.Fault && e.Text == "is partitioned":
 		w.partitioned = true
 	case e.Kind == sim.Fault && e.Text == sim.Crashes:
@@ -105,4 +112,22 @@ func (c *fairnessChecker) checkIdle(e sim.Event) {
 
 func (c *fairnessChecker) report(e sim.Event, format string, args ...any) {
 	c.violations = append(c.violations, e.At.String()+": "+fmt.Sprintf(format, args...))
+}
+
+// A waiter that gives up wakes the next one, which can enter before the first call has returned.
+func TestCheckerAllowsOvertakingOnlyAWaiterThatLeft(t *testing.T) {
+	overtakeAfter := func(commandsOfA ...string) []string {
+		events := []sim.Event{{Kind: sim.Call, Client: "A"}, {Kind: sim.Call, Client: "B"}}
+		for _, command := range commandsOfA {
+			events = append(events, sim.Event{Kind: sim.Command, Client: "A", Text: command})
+		}
+		events = append(events,
+			sim.Event{At: time.Second, Kind: sim.Command, Client: "B", Text: "acquire"},
+			sim.Event{At: time.Second, Kind: sim.Enter, Client: "B"})
+		return checkFairness(&sim.History{Events: events})
+	}
+
+	assert.Empty(t, overtakeAfter("acquire", "release"))
+	assert.Len(t, overtakeAfter("acquire"), 1)
+	assert.Len(t, overtakeAfter("acquire", "release", "acquire"), 1)
 }
