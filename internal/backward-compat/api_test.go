@@ -25,7 +25,7 @@ var publicPackages = []string{
 	"05-reentrant", "06-redlock", "07-failover-demo", "07-failover-demo/monitor",
 	"03-safe-release/production", "04-watchdog/production", "05-reentrant/production",
 	"06-redlock/production", "07-failover-demo/production",
-	"docs/locktest", "docs/production", "docs/fencing",
+	"docs/locktest", "docs/production", "docs/fencing", "docs/around/seat", "docs/around/shared",
 }
 
 // A program that uses every exported name of a released package compiles with the current one.

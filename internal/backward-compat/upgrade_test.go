@@ -24,6 +24,9 @@ const beforeProduction = "d3b731e"
 // withProduction is the first release in which a chapter has both lock.go and production.
 const withProduction = "c1459f7"
 
+// withLease is the first release in which lock.go has a Lease.
+const withLease = "4238838"
+
 // corrected matches beforeProduction's tests that expect a wrong result: success from a resent
 // release that no longer finds its token.
 const corrected = "^(TestUnlockSurvivesLostReply|TestReentryReleaseIsIdempotent)$"
@@ -37,14 +40,18 @@ func TestReleasedTestsPass(t *testing.T) {
 	work, err := newWorkspace(root, t.TempDir())
 	require.NoError(t, err)
 
-	for _, commit := range []string{beforeProduction, withProduction} {
+	for _, commit := range []string{beforeProduction, withProduction, withLease} {
 		release := filepath.Join(work.released, commit)
 		packages, err := fs.Glob(os.DirFS(release), "0*")
 		require.NoError(t, err)
 		require.Len(t, packages, 7)
 		for _, dir := range packages {
 			t.Run(commit+"/"+dir, func(t *testing.T) {
-				goTest(t, work, commit, dir, "lock_test.go", "bug_test.go", "example_test.go")
+				files := []string{"lock_test.go", "bug_test.go", "example_test.go"}
+				if exists(filepath.Join(release, dir, "lease_test.go")) {
+					files = append(files, "lease_test.go")
+				}
+				goTest(t, work, commit, dir, files...)
 			})
 		}
 		t.Run(commit+"/fair", func(t *testing.T) {
@@ -67,9 +74,19 @@ func goTest(t *testing.T, work workspace, commit, dir string, files ...string) {
 func TestReleasedExercisesAreJudged(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
+	t.Run(withProduction, func(t *testing.T) {
+		judgeExercises(t, withProduction, "./internal/gen")
+	})
+	t.Run(withLease, func(t *testing.T) {
+		judgeExercises(t, withLease, "./internal/tools/maketargets")
+	})
+}
+
+// judgeExercises takes the package that implements the release's make exercise.
+func judgeExercises(t *testing.T, commit, generator string) {
 	root := rootWithHistory(t)
 	release := t.TempDir()
-	require.NoError(t, os.CopyFS(release, releasedFiles(t, root, withProduction)))
+	require.NoError(t, os.CopyFS(release, releasedFiles(t, root, commit)))
 	chapters, err := fs.Glob(os.DirFS(release), "0*")
 	require.NoError(t, err)
 
@@ -77,7 +94,7 @@ func TestReleasedExercisesAreJudged(t *testing.T) {
 	module := gosource.Files(readFiles(t, os.DirFS(root), "go.mod", "go.sum"))
 	module["go.mod"] = strings.Replace(module["go.mod"], repo.ModulePath, repo.ModulePath+"/old", 1)
 	module["go.mod"] += fmt.Sprintf("require %s v0.0.0\nreplace %[1]s => %q\n", repo.ModulePath, root)
-	run(t, release, repo.CleanEnv(), "go", "build", "-o", "gen.exe", "./internal/gen")
+	run(t, release, repo.CleanEnv(), "go", "build", "-o", "gen.exe", generator)
 	for _, dir := range chapters {
 		run(t, release, repo.CleanEnv(), filepath.Join(release, "gen.exe"), "exercise", dir[:2])
 		exercises := os.DirFS(filepath.Join(release, "_exercise"))

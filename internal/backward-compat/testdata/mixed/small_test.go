@@ -16,6 +16,11 @@ import (
 	failover "example.com/redislock/07-failover-demo"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	v5ch03 "example.com/released/4238838/03-safe-release"
+	v5ch04 "example.com/released/4238838/04-watchdog"
+	v5ch05 "example.com/released/4238838/05-reentrant"
+	v5ch06 "example.com/released/4238838/06-redlock"
+	v5ch07 "example.com/released/4238838/07-failover-demo"
 	v4ch03 "example.com/released/c1459f7/03-safe-release"
 	v4ch04 "example.com/released/c1459f7/04-watchdog"
 	v4ch05 "example.com/released/c1459f7/05-reentrant"
@@ -50,10 +55,14 @@ func TestSmallLocksExcludeTheirReleases(t *testing.T) {
 		current, released smallDo
 		hold              time.Duration
 	}{
-		"03": {onNode(saferelease.Do), onNode(v4ch03.Do), ttl / 2},
-		"04": {onNode(watchdog.Do), onNode(v4ch04.Do), 2 * ttl},
-		"05": {onNode(reentrant.Do), onNode(v4ch05.Do), 2 * ttl},
-		"06": {onQuorum(redlock.Do), onQuorum(v4ch06.Do), 2 * ttl},
+		"03 " + v4: {onNode(saferelease.Do), onNode(v4ch03.Do), ttl / 2},
+		"03 " + v5: {onNode(saferelease.Do), onNode(v5ch03.Do), ttl / 2},
+		"04 " + v4: {onNode(watchdog.Do), onNode(v4ch04.Do), 2 * ttl},
+		"04 " + v5: {onNode(watchdog.Do), onNode(v5ch04.Do), 2 * ttl},
+		"05 " + v4: {onNode(reentrant.Do), onNode(v4ch05.Do), 2 * ttl},
+		"05 " + v5: {onNode(reentrant.Do), onNode(v5ch05.Do), 2 * ttl},
+		"06 " + v4: {onQuorum(redlock.Do), onQuorum(v4ch06.Do), 2 * ttl},
+		"06 " + v5: {onQuorum(redlock.Do), onQuorum(v5ch06.Do), 2 * ttl},
 	} {
 		t.Run(name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
@@ -77,13 +86,24 @@ func requireWaits(w *sim.World, rdb redis.UniversalClient, holder, waiter smallD
 }
 
 // The versions of lock 07 also continue each other's counter, and share their storage.
-func TestSmallFencedLockContinuesItsRelease(t *testing.T) {
+func TestSmallFencedLockContinuesItsReleases(t *testing.T) {
+	t.Run(v4, func(t *testing.T) { checkFencedLocks(t, v4ch07.Do, v4ch07.Write) })
+	t.Run(v5, func(t *testing.T) { checkFencedLocks(t, v5ch07.Do, v5ch07.Write) })
+}
+
+// These are the types of chapter 07's Do and Write.
+type (
+	fencedDo func(context.Context, []redis.UniversalClient, string, time.Duration,
+		func(context.Context, int64) error) error
+	fencedWrite func(context.Context, redis.UniversalClient, string, string, int64) (bool, error)
+)
+
+func checkFencedLocks(t *testing.T, releasedDo fencedDo, releasedWrite fencedWrite) {
 	timeline.Run(t, func(w *sim.World) {
 		ctx := context.Background()
 		rdb := w.AddClient("A", w.AddNode("Redis")).Redis()
 		var fences []int64
-		recordFence := func(do func(context.Context, []redis.UniversalClient, string, time.Duration,
-			func(context.Context, int64) error) error) smallDo {
+		recordFence := func(do fencedDo) smallDo {
 			return func(ctx context.Context, rdb redis.UniversalClient, fn work) error {
 				nodes := []redis.UniversalClient{rdb}
 				return do(ctx, nodes, lockName, ttl, func(ctx context.Context, fence int64) error {
@@ -92,18 +112,18 @@ func TestSmallFencedLockContinuesItsRelease(t *testing.T) {
 				})
 			}
 		}
-		current, released := recordFence(failover.Do), recordFence(v4ch07.Do)
+		current, released := recordFence(failover.Do), recordFence(releasedDo)
 		requireWaits(w, rdb, current, released, 2*ttl)
 		requireWaits(w, rdb, released, current, 2*ttl)
 		requireWaits(w, rdb, current, released, 2*ttl)
 		assert.Equal(w, []int64{1, 2, 3}, fences)
 
-		_, err := v4ch07.Write(ctx, rdb, lockName, "paid", 2)
+		_, err := releasedWrite(ctx, rdb, lockName, "paid", 2)
 		require.NoError(w, err)
 		value, err := failover.Read(ctx, rdb, lockName, 3)
 		require.NoError(w, err)
 		assert.Equal(w, "paid", value)
-		accepted, err := v4ch07.Write(ctx, rdb, lockName, "stale", 2)
+		accepted, err := releasedWrite(ctx, rdb, lockName, "stale", 2)
 		require.NoError(w, err)
 		assert.False(w, accepted)
 	})
