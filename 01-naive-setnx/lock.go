@@ -39,6 +39,10 @@ func Release(ctx context.Context, rdb redis.UniversalClient, key string) error {
 	return rdb.Del(ctx, key).Err()
 }
 
+// releaseTimeout replaces the caller's deadline, and fits go-redis's four attempts of 5 s each.
+// No attempt starts after it, but one in progress runs until the client's ReadTimeout.
+const releaseTimeout = 20 * time.Second
+
 // Do waits for the named lock until ctx is done, runs work and releases the lock. Unlike Acquire,
 // it takes a name and adds a prefix to get the key.
 func Do(ctx context.Context, rdb redis.UniversalClient, name string, ttl time.Duration,
@@ -52,7 +56,9 @@ func Do(ctx context.Context, rdb redis.UniversalClient, name string, ttl time.Du
 	}
 	defer func() {
 		// Release even if ctx has been cancelled.
-		releaseErr := Release(context.WithoutCancel(ctx), rdb, key)
+		releaseCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+		defer cancel()
+		releaseErr := Release(releaseCtx, rdb, key)
 		err = errors.Join(err, releaseErr)
 	}()
 	return work(ctx)

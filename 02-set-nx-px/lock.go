@@ -49,6 +49,10 @@ func Release(ctx context.Context, rdb redis.UniversalClient,
 	return deleted == 1, err
 }
 
+// releaseTimeout replaces the caller's deadline, and fits go-redis's four attempts of 5 s each.
+// No attempt starts after it, but one in progress runs until the client's ReadTimeout.
+const releaseTimeout = 20 * time.Second
+
 // Do waits for the named lock until ctx is done, runs work and releases the lock. It returns
 // ErrLost if the work outlived the TTL, or the release failed. Unlike Acquire, it takes a name
 // and adds a prefix to get the key.
@@ -65,7 +69,9 @@ func Do(ctx context.Context, rdb redis.UniversalClient, name string, ttl time.Du
 	}
 	defer func() {
 		// Release even if ctx has been cancelled.
-		released, releaseErr := Release(context.WithoutCancel(ctx), rdb, key, token)
+		releaseCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+		defer cancel()
+		released, releaseErr := Release(releaseCtx, rdb, key, token)
 		if !released {
 			err = errors.Join(err, ErrLost, releaseErr)
 		}

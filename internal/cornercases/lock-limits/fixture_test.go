@@ -1,0 +1,140 @@
+// Package limits_test shows the limits of the chapters' lock.go files, in virtual time and with
+// go-redis's default timeouts and retries. The table in docs/lifting.md quotes its figures, so
+// change the two together.
+package limits_test
+
+import (
+	"context"
+	"net"
+	"os"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/testenv"
+)
+
+const (
+	name = "order:1"
+	key  = "lock:order:1"
+	ttl  = 30 * time.Second
+)
+
+var ctx = context.Background()
+
+func TestMain(m *testing.M) { testenv.Main(m) }
+
+// chapters returns the locks from first to last, inclusive.
+func chapters(first, last int) []locks.Chapter { return locks.All[first : last+1] }
+
+// fixture is client A with one chapter's lock.go, and that lock's nodes.
+type fixture struct {
+	*sim.World
+	locks.Locker
+	chapter  locks.Chapter
+	a        *sim.Client
+	rdbs     []redis.UniversalClient // A's, one per node
+	dropping atomic.Bool
+}
+
+// option changes a setting of A's go-redis clients.
+type option = func(*redis.Options)
+
+// forEach runs test with each chapter's lock.go, in a simulation of its own.
+func forEach(t *testing.T, chapters []locks.Chapter, test func(*fixture), opts ...option) {
+	for _, ch := range chapters {
+		t.Run(ch.Number(), func(t *testing.T) {
+			timeline.Run(t, func(w *sim.World) { test(newFixture(w, ch.Small(), opts)) })
+		})
+	}
+}
+
+func newFixture(w *sim.World, ch locks.Chapter, opts []option) *fixture {
+	f := &fixture{World: w, chapter: ch}
+	for _, nodeName := range []string{"N1", "N2", "N3"}[:ch.Nodes] {
+		w.AddNode(nodeName)
+	}
+	opts = slices.Concat([]option{defaultBackoff, f.wrapDialer}, opts)
+	f.a, f.rdbs = f.connect("A", opts...)
+	f.Locker = ch.New(locks.Options{}, f.rdbs...)
+	return f
+}
+
+// defaultBackoff undoes the simulator's fixed backoff between go-redis's attempts.
+func defaultBackoff(o *redis.Options) { o.MinRetryBackoff, o.MaxRetryBackoff = 0, 0 }
+
+// connect adds a process with a go-redis client for each node.
+func (f *fixture) connect(process string, opts ...option) (*sim.Client, []redis.UniversalClient) {
+	client := f.AddClient(process, f.Nodes()[0], opts...)
+	rdbs := []redis.UniversalClient{client.Redis()}
+	for _, node := range f.Nodes()[1:] {
+		rdbs = append(rdbs, client.Connect(node, opts...))
+	}
+	return client, rdbs
+}
+
+// mustLock acquires the lock for A.
+func (f *fixture) mustLock() locks.Lock {
+	lock, err := f.TryLock(ctx, name, ttl)
+	require.NoError(f, err)
+	return lock
+}
+
+// dropPackets partitions A silently: open connections get no reply, and dials time out.
+func (f *fixture) dropPackets() {
+	f.dropping.Store(true)
+	for _, node := range f.Nodes() {
+		node.Hang()
+	}
+}
+
+func (f *fixture) wrapDialer(o *redis.Options) {
+	dial := o.Dialer
+	o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if !f.dropping.Load() {
+			return dial(ctx, network, addr)
+		}
+		<-ctx.Done()
+		return nil, &net.OpError{Op: "dial", Net: network, Err: os.ErrDeadlineExceeded}
+	}
+}
+
+// silence makes A's next n matching requests vanish, each without closing its connection.
+func (f *fixture) silence(m resp.Match, n int) {
+	for range n {
+		f.a.DeliverLate(m) // never delivered
+	}
+}
+
+// executed returns the number of commands that the nodes have executed for a client.
+func (f *fixture) executed(client string) (count int) {
+	for _, e := range f.History().Events {
+		if e.Kind == sim.Command && e.Client == client {
+			count++
+		}
+	}
+	return count
+}
+
+// keys returns the number of nodes that have the lock's key.
+func (f *fixture) keys() (count int) {
+	for _, node := range f.Nodes() {
+		if node.TTL(key) != 0 {
+			count++
+		}
+	}
+	return count
+}
+
+// elapsed returns the simulation's age in whole seconds, which hides go-redis's random backoff.
+func (f *fixture) elapsed() time.Duration { return f.Now().Truncate(time.Second) }
+
+func nothing(context.Context) error { return nil }

@@ -1,0 +1,96 @@
+package limits_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+
+	"example.com/redislock/internal/resp"
+)
+
+// Without a timeout, each of go-redis's retries would dial five times, for 5 s each.
+func TestReleaseInAPartitionEndsAfter20Seconds(t *testing.T) {
+	forEach(t, chapters(1, 5), func(f *fixture) {
+		ctx, shutDown := context.WithCancel(ctx)
+		defer shutDown()
+		err := f.Do(ctx, name, ttl, func(context.Context) error {
+			f.dropPackets()
+			shutDown()
+			return nil
+		})
+		assert.ErrorIs(f, err, context.DeadlineExceeded)
+		assert.Equal(f, 20*time.Second, f.Now())
+	})
+}
+
+func TestReleaseOnAQuorumEndsAfterTheNodeTimeout(t *testing.T) {
+	forEach(t, chapters(6, 7), func(f *fixture) {
+		lock := f.mustLock()
+		f.dropPackets()
+		assert.ErrorIs(f, lock.Unlock(ctx), f.chapter.ErrLockLost)
+		assert.Equal(f, 250*time.Millisecond, f.Now().Round(time.Millisecond))
+	})
+}
+
+// The timeout must leave room for all four of go-redis's attempts.
+func TestReleaseSurvivesThreeSilentConnections(t *testing.T) {
+	test := func(f *fixture) {
+		err := f.Do(ctx, name, ttl, func(context.Context) error {
+			f.silence(resp.Any, 3)
+			return nil
+		})
+		assert.NoError(f, err)
+		assert.Equal(f, 15*time.Second, f.elapsed())
+		assert.Zero(f, f.keys())
+	}
+	t.Run("defaults", func(t *testing.T) { forEach(t, chapters(1, 5), test) })
+	t.Run("ContextTimeoutEnabled", func(t *testing.T) {
+		forEach(t, chapters(1, 5), test, contextTimeoutEnabled)
+	})
+}
+
+func contextTimeoutEnabled(o *redis.Options) { o.ContextTimeoutEnabled = true }
+
+// The timeout starts with the release, and does not cut off a slow reply.
+func TestSlowReleaseAfterLongWorkSucceeds(t *testing.T) {
+	forEach(t, chapters(1, 5), func(f *fixture) {
+		err := f.Do(ctx, name, time.Hour, func(context.Context) error {
+			time.Sleep(time.Minute)
+			f.Nodes()[0].Hang()
+			time.AfterFunc(4900*time.Millisecond, f.Nodes()[0].Resume)
+			return nil
+		})
+		assert.NoError(f, err)
+		assert.Zero(f, f.keys())
+	})
+}
+
+// The release is sent once per attempt, and no more. Its key stays.
+func TestReleaseGivesUpAfterFourSilentConnections(t *testing.T) {
+	forEach(t, chapters(3, 5), func(f *fixture) {
+		err := f.Do(ctx, name, ttl, func(context.Context) error {
+			f.silence(resp.Releases, 4)
+			return nil
+		})
+		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+		assert.Equal(f, 20*time.Second, f.elapsed())
+		assert.Equal(f, 1, f.executed("A"), "only the acquire")
+		assert.Equal(f, 1, f.keys())
+	})
+}
+
+// With a ReadTimeout of 8 s, the third attempt starts at 16 s. A fourth does not start.
+func TestAttemptInProgressOutlastsTheReleaseTimeout(t *testing.T) {
+	forEach(t, chapters(3, 5), func(f *fixture) {
+		err := f.Do(ctx, name, ttl, func(context.Context) error {
+			f.silence(resp.Releases, 3)
+			return nil
+		})
+		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+		assert.Equal(f, 24*time.Second, f.elapsed())
+		assert.Equal(f, 1, f.keys())
+	}, func(o *redis.Options) { o.ReadTimeout = 8 * time.Second })
+}
