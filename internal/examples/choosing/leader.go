@@ -14,9 +14,10 @@ func lead(ctx context.Context, locker *watchdog.Locker, work func(context.Contex
 	for ctx.Err() == nil {
 		err := locker.Do(ctx, "leader", 15*time.Second, work)
 		log.Printf("not the leader: %v", err)
+		// Pause for longer than a standby's backoff, or a leader that keeps failing is re-elected.
 		select {
 		case <-ctx.Done():
-		case <-time.After(time.Second): // avoid a busy loop during an outage
+		case <-time.After(6 * time.Second):
 		}
 	}
 }

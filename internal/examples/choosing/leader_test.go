@@ -2,11 +2,14 @@ package choosing
 
 import (
 	"context"
+	"io"
+	"log"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/internal/sim"
@@ -52,4 +55,36 @@ func TestOneLeaderAtATime(t *testing.T) {
 		w.AdvanceTo(3 * time.Minute)
 	})
 	assert.Equal(t, []string{"A leads", "A stops", "B leads", "partition heals", "B stops"}, events)
+}
+
+// Each term ends in an error. With the page's backoff, the standby must get the next one.
+func TestFailingLeaderIsReplaced(t *testing.T) {
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(io.Discard)
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		ctx, cancel := context.WithTimeout(ctx, 40*time.Minute)
+		defer cancel()
+		terms := make(chan string, 200)
+		var candidates sync.WaitGroup
+		for _, name := range []string{"A", "B"} {
+			rdb := w.AddClient(name, node).Redis()
+			locker := watchdog.New(rdb, watchdog.WithBackoff(time.Second, 5*time.Second))
+			candidates.Go(func() {
+				lead(ctx, locker, func(context.Context) error {
+					terms <- name
+					time.Sleep(20 * time.Second)
+					return assert.AnError
+				})
+			})
+		}
+		candidates.Wait()
+
+		require.Greater(w, len(terms), 80)
+		for previous := ""; len(terms) > 0; {
+			leader := <-terms
+			require.NotEqual(w, previous, leader, "the failing leader was elected again")
+			previous = leader
+		}
+	})
 }

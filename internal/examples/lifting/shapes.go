@@ -46,9 +46,9 @@ func (m redisMutex) Lock(ctx context.Context, name string) (context.Context, fun
 	if err != nil {
 		return nil, nil, err
 	}
-	// The lease's context is cancelled by a loss, but not by a shutdown. Add that.
-	workCtx, cancel := context.WithCancel(lease.Context())
-	stop := context.AfterFunc(ctx, cancel)
+	// The lease's context ignores ctx, so pass on its cancellation: a shutdown, or an outer loss.
+	workCtx, cancel := context.WithCancelCause(lease.Context())
+	stop := context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })
 	unlock := func() error {
 		stop()
 		return lease.Unlock(ctx)
@@ -75,12 +75,12 @@ func lead(ctx context.Context, rdb *redis.Client, work func(context.Context) err
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(time.Second): // Avoids a busy loop during an outage.
+		case <-time.After(time.Second): // Avoids a busy loop, and outlasts a standby's backoff.
 		}
 	}
 }
 
 func oncePerHour(ctx context.Context, rdb *redis.Client) (bool, error) {
-	_, first, err := lock.Acquire(ctx, rdb, "reminder:sent", rand.Text(), time.Hour)
+	_, first, err := lock.Acquire(ctx, rdb, "reminder:sent", rand.Text(), 55*time.Minute)
 	return first, err
 }

@@ -2,7 +2,9 @@ package lifting
 
 import (
 	"context"
+	"io"
 	"log"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -155,13 +157,67 @@ func TestLeaderStepsDownAndReportsTheLoss(t *testing.T) {
 	assert.Equal(t, 1, strings.Count(logged.String(), "ERROR leadership lost"), logged.String())
 }
 
-func TestMarkerExpiresByItself(t *testing.T) {
+// Each term ends in an error, and the leader must then let the standby have a turn.
+func TestFailingLeaderIsReplaced(t *testing.T) {
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(io.Discard)
 	simulate(t, func(w *sim.World, _ *sim.Node, rdb *redis.Client) {
-		for _, want := range []bool{true, false, true} {
+		ctx, shutDown := context.WithTimeout(context.Background(), 10*time.Minute)
+		defer shutDown()
+		terms := make(chan string, 100)
+		var candidates sync.WaitGroup
+		for _, name := range []string{"A", "B"} {
+			candidates.Go(func() {
+				lead(ctx, rdb, func(context.Context) error {
+					terms <- name
+					time.Sleep(20 * time.Second)
+					return assert.AnError
+				})
+			})
+		}
+		candidates.Wait()
+
+		require.Greater(w, len(terms), 20)
+		for previous := ""; len(terms) > 0; {
+			leader := <-terms
+			require.NotEqual(w, previous, leader, "the failing leader was elected again")
+			previous = leader
+		}
+	})
+}
+
+// The outer lock is lost. The inner work must be able to tell that from a shutdown.
+func TestNestedPairPassesOnTheLoss(t *testing.T) {
+	simulate(t, func(w *sim.World, node *sim.Node, rdb *redis.Client) {
+		m := redisMutex{rdb}
+		outerCtx, unlockOuter, err := m.Lock(context.Background(), "customer:1")
+		require.NoError(w, err)
+		err = withMutex(outerCtx, m, func(ctx context.Context) error {
+			node.Delete("lock:customer:1")
+			assert.Error(w, workFor(time.Minute)(ctx))
+			assert.ErrorIs(w, context.Cause(ctx), lock.ErrLost)
+			return nil
+		})
+		assert.NoError(w, err, "the inner lock was held throughout")
+		assert.ErrorIs(w, unlockOuter(), lock.ErrLost)
+	})
+}
+
+// Two processes have an hourly timer, which fires up to 20 ms late. One of them runs each hour.
+func TestMarkerSuitsAnHourlyTimer(t *testing.T) {
+	simulate(t, func(w *sim.World, _ *sim.Node, rdb *redis.Client) {
+		random := rand.New(rand.NewPCG(1, 2))
+		for hour := range 240 {
+			late := time.Duration(random.Int64N(int64(20 * time.Millisecond)))
+			w.AdvanceTo(time.Duration(hour)*time.Hour + late)
 			first, err := oncePerHour(context.Background(), rdb)
 			require.NoError(w, err)
-			assert.Equal(w, want, first)
-			time.Sleep(40 * time.Minute)
+			require.True(w, first, "hour %d", hour)
+
+			time.Sleep(4 * time.Minute) // The other process's timer is this much behind.
+			first, err = oncePerHour(context.Background(), rdb)
+			require.NoError(w, err)
+			require.False(w, first, "hour %d", hour)
 		}
 	})
 }
