@@ -88,6 +88,24 @@ func (f *fixture) mustLock() locks.Lock {
 	return lock
 }
 
+// rival returns the lock of another process, B.
+func (f *fixture) rival() locks.Locker {
+	_, rdbs := f.connect("B")
+	return f.chapter.New(locks.Options{}, rdbs...)
+}
+
+// timeout returns a context that is cancelled after d.
+func (f *fixture) timeout(d time.Duration) context.Context {
+	ctx, cancel := context.WithTimeout(ctx, d)
+	f.AtEnd(cancel)
+	return ctx
+}
+
+func (f *fixture) mustNotRun(context.Context) error {
+	f.Errorf("the work ran")
+	return nil
+}
+
 // dropPackets partitions A silently: open connections get no reply, and dials time out.
 func (f *fixture) dropPackets() {
 	f.dropping.Store(true)

@@ -11,6 +11,29 @@ import (
 	"example.com/redislock/internal/resp"
 )
 
+// In both cases, A has held the lock until its work returned.
+func TestUnconfirmedReleaseIsErrLost(t *testing.T) {
+	t.Run("reply lost", func(t *testing.T) {
+		forEach(t, chapters(3, 7), func(f *fixture) {
+			f.a.LoseReply(resp.Releases, len(f.Nodes()))
+			assert.ErrorIs(f, f.Do(ctx, name, ttl, nothing), f.chapter.ErrLockLost)
+			assert.Zero(f, f.keys())
+		})
+	})
+	t.Run("outage", func(t *testing.T) {
+		forEach(t, chapters(3, 7), func(f *fixture) {
+			err := f.Do(ctx, name, ttl, func(context.Context) error {
+				f.a.Partition()
+				return nil
+			})
+			assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+			f.a.Heal()
+			f.AdvanceTo(ttl - time.Second)
+			assert.Equal(f, len(f.Nodes()), f.keys(), "nothing retries the release")
+		})
+	})
+}
+
 // Without a timeout, each of go-redis's retries would dial five times, for 5 s each.
 func TestReleaseInAPartitionEndsAfter20Seconds(t *testing.T) {
 	forEach(t, chapters(1, 5), func(f *fixture) {

@@ -1,0 +1,229 @@
+package limits_test
+
+import (
+	"context"
+	"io"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/resp"
+)
+
+// B holds the lock, and Redis goes down one second into A's wait of a minute.
+func TestOutageEndsTheWait(t *testing.T) {
+	forEach(t, chapters(3, 7), func(f *fixture) {
+		f.lockAsRival()
+		for _, node := range f.Nodes() {
+			time.AfterFunc(time.Second, node.Crash)
+		}
+		err := f.Do(f.timeout(time.Minute), name, ttl, f.mustNotRun)
+		assert.Error(f, err)
+		assert.NotErrorIs(f, err, f.chapter.ErrNotAcquired)
+		assert.Less(f, f.Now(), 4*time.Second)
+	})
+}
+
+// lockAsRival has B acquire the lock, and never release it.
+func (f *fixture) lockAsRival() {
+	_, err := f.rival().TryLock(ctx, name, ttl)
+	require.NoError(f, err)
+}
+
+// Nobody is doing the work, but a caller that skips a busy lock cannot know that.
+func TestCrashedHolderLeavesTheLockBusy(t *testing.T) {
+	forEach(t, chapters(3, 7), func(f *fixture) {
+		f.mustLock()
+		f.a.Crash()
+		b := f.rival()
+		f.AdvanceTo(ttl - time.Second)
+		_, err := b.TryLock(ctx, name, ttl)
+		assert.ErrorIs(f, err, f.chapter.ErrNotAcquired)
+
+		assert.NoError(f, b.Do(ctx, name, ttl, nothing), "a caller that waits does the work")
+		assert.Equal(f, ttl, f.elapsed())
+	})
+}
+
+// A has waited for ten seconds, and sleeps for up to 500 ms between attempts.
+func TestNewcomerOvertakesAWaiter(t *testing.T) {
+	forEach(t, chapters(3, 7), func(f *fixture) {
+		b := f.rival()
+		held, err := b.TryLock(ctx, name, ttl)
+		require.NoError(f, err)
+		waited := make(chan error, 1)
+		go func() { waited <- f.Do(ctx, name, ttl, nothing) }()
+		f.AdvanceTo(10 * time.Second)
+		require.NoError(f, held.Unlock(ctx))
+
+		held, err = b.TryLock(ctx, name, ttl)
+		require.NoError(f, err, "B acquires the lock again, ahead of A")
+		require.NoError(f, held.Unlock(ctx))
+		assert.NoError(f, <-waited)
+		assert.Less(f, f.Now(), 10*time.Second+501*time.Millisecond)
+	})
+}
+
+func TestHungRedisOverrunsTheAcquire(t *testing.T) {
+	t.Run("deadline", func(t *testing.T) {
+		forEach(t, chapters(3, 5), func(f *fixture) {
+			f.openConnections(1)
+			f.Nodes()[0].Hang()
+			assert.Error(f, f.Do(f.timeout(time.Second), name, ttl, f.mustNotRun))
+			assert.Equal(f, 5*time.Second, f.elapsed())
+
+			f.Nodes()[0].Resume()
+			assert.Equal(f, ttl, f.Nodes()[0].TTL(key), "the acquire is executed after all")
+		})
+	})
+	t.Run("no deadline", func(t *testing.T) {
+		forEach(t, chapters(3, 5), func(f *fixture) {
+			f.openConnections(4) // A timeout on a new connection would end the call.
+			f.Nodes()[0].Hang()
+			assert.ErrorIs(f, f.Do(ctx, name, ttl, f.mustNotRun), os.ErrDeadlineExceeded)
+			assert.Equal(f, 20*time.Second, f.elapsed())
+		})
+	})
+}
+
+// Redis is healthy, and the deadline falls between the acquire and its reply.
+func TestContextTimeoutEnabledCanLeaveTheKey(t *testing.T) {
+	forEach(t, chapters(3, 5), func(f *fixture) {
+		inFlight := f.a.DeliverLate(resp.Acquires)
+		assert.Error(f, f.Do(f.timeout(time.Millisecond), name, ttl, f.mustNotRun))
+		assert.Equal(f, time.Millisecond, f.Now())
+		inFlight.Deliver()
+		assert.Equal(f, ttl, f.Nodes()[0].TTL(key))
+	}, contextTimeoutEnabled)
+}
+
+func TestPartitionProlongsTheAcquire(t *testing.T) {
+	takes := func(deadline, want time.Duration) func(*fixture) {
+		return func(f *fixture) {
+			f.dropPackets()
+			assert.Error(f, f.Do(f.timeout(deadline), name, ttl, f.mustNotRun))
+			assert.Equal(f, want, f.elapsed())
+		}
+	}
+	t.Run("defaults", func(t *testing.T) {
+		forEach(t, chapters(3, 5), takes(time.Hour, 101*time.Second))
+	})
+	t.Run("deadline", func(t *testing.T) {
+		forEach(t, chapters(3, 5), takes(2*time.Second, 2*time.Second))
+	})
+	t.Run("DialerRetries", func(t *testing.T) {
+		oneDial := func(o *redis.Options) { o.DialerRetries = 1 }
+		forEach(t, chapters(3, 5), takes(time.Hour, 20*time.Second), oneDial)
+	})
+}
+
+// Redis is unreachable for 79 s of the wait, but its last reply was "busy".
+func TestWaitThatEndsInAPartitionIsBusy(t *testing.T) {
+	forEach(t, chapters(3, 5), func(f *fixture) {
+		f.lockAsRival()
+		time.AfterFunc(time.Second, f.dropPackets)
+		err := f.Do(f.timeout(80*time.Second), name, ttl, f.mustNotRun)
+		assert.ErrorIs(f, err, f.chapter.ErrNotAcquired)
+	})
+}
+
+// As over TLS, a simulated client notices a closed connection only by using it.
+func TestFourDeadConnectionsFailACall(t *testing.T) {
+	restart := func(f *fixture, idle int) {
+		f.openConnections(idle)
+		for _, node := range f.Nodes() {
+			node.Restart()
+		}
+	}
+	survives := func(idle int) func(*fixture) {
+		return func(f *fixture) {
+			restart(f, idle)
+			assert.NoError(f, f.Do(ctx, name, ttl, nothing))
+		}
+	}
+	t.Run("acquire", func(t *testing.T) {
+		forEach(t, chapters(3, 7), func(f *fixture) {
+			restart(f, 4)
+			assert.ErrorContains(f, f.Do(ctx, name, ttl, f.mustNotRun), "EOF")
+		})
+	})
+	t.Run("release", func(t *testing.T) {
+		forEach(t, chapters(3, 7), func(f *fixture) {
+			lock := f.mustLock()
+			restart(f, 4)
+			assert.ErrorContains(f, lock.Unlock(ctx), "EOF")
+		})
+	})
+	t.Run("three", func(t *testing.T) { forEach(t, chapters(3, 7), survives(3)) })
+	t.Run("MaxIdleConns", func(t *testing.T) {
+		forEach(t, chapters(3, 7), survives(10), func(o *redis.Options) { o.MaxIdleConns = 3 })
+	})
+}
+
+// openConnections leaves n idle connections in each of A's pools.
+func (f *fixture) openConnections(n int) {
+	for _, rdb := range f.rdbs {
+		var conns []*redis.Conn
+		for range n {
+			conn := rdb.(*redis.Client).Conn()
+			require.NoError(f, conn.Ping(ctx).Err())
+			conns = append(conns, conn)
+		}
+		for _, conn := range conns {
+			require.NoError(f, conn.Close())
+		}
+	}
+}
+
+// The Sentinel settings in docs/production.md turn off go-redis's retries.
+func TestLockWithoutRetriesIsFragile(t *testing.T) {
+	noRetries := func(o *redis.Options) { o.MaxRetries = -1 }
+	t.Run("broken connection", func(t *testing.T) {
+		forEach(t, chapters(3, 5), func(f *fixture) {
+			f.a.LoseRequest(resp.Acquires, 1)
+			assert.ErrorIs(f, f.Do(ctx, name, ttl, f.mustNotRun), io.EOF)
+			f.a.LoseRequest(resp.Releases, 1)
+			assert.ErrorIs(f, f.Do(ctx, name, ttl, nothing), f.chapter.ErrLockLost)
+		}, noRetries)
+	})
+	t.Run("deadline during a retry", func(t *testing.T) {
+		forEach(t, chapters(3, 5), func(f *fixture) {
+			f.lockAsRival()
+			time.AfterFunc(time.Millisecond, func() { f.silence(resp.Acquires, 1) })
+			err := f.Do(f.timeout(time.Second), name, ttl, f.mustNotRun)
+			assert.ErrorIs(f, err, os.ErrDeadlineExceeded)
+			assert.NotErrorIs(f, err, f.chapter.ErrNotAcquired)
+		}, noRetries, contextTimeoutEnabled)
+	})
+}
+
+// Chapter 05's release is not a script, and bypasses the pipeline.
+func TestAutoPipelineIgnoresDeadlines(t *testing.T) {
+	pipelined := func(f *fixture) locks.Locker {
+		rdb, err := f.rdbs[0].(*redis.Client).AutoPipeline()
+		require.NoError(f, err)
+		return f.chapter.New(locks.Options{}, rdb)
+	}
+	t.Run("acquire", func(t *testing.T) {
+		forEach(t, chapters(3, 5), func(f *fixture) {
+			f.dropPackets()
+			assert.Error(f, pipelined(f).Do(f.timeout(2*time.Second), name, ttl, f.mustNotRun))
+			assert.Greater(f, f.Now(), time.Minute)
+		})
+	})
+	t.Run("release", func(t *testing.T) {
+		forEach(t, chapters(3, 4), func(f *fixture) {
+			err := pipelined(f).Do(ctx, name, ttl, func(context.Context) error {
+				f.dropPackets()
+				return nil
+			})
+			assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+			assert.Greater(f, f.Now(), time.Minute)
+		})
+	})
+}

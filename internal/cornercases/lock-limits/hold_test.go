@@ -1,0 +1,149 @@
+package limits_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/resp"
+)
+
+func TestHungWorkKeepsTheLock(t *testing.T) {
+	forEach(t, chapters(4, 7), func(f *fixture) {
+		err := f.Do(f.timeout(time.Minute), name, ttl, func(context.Context) error {
+			time.Sleep(10 * time.Minute) // It ignores its context.
+			_, err := f.rival().TryLock(ctx, name, ttl)
+			assert.ErrorIs(f, err, f.chapter.ErrNotAcquired)
+			return nil
+		})
+		assert.NoError(f, err)
+	})
+}
+
+func TestLostKeyIsNoticedAtTheNextRenewal(t *testing.T) {
+	forEach(t, chapters(4, 7), func(f *fixture) {
+		err := f.Do(ctx, name, ttl, func(workCtx context.Context) error {
+			for _, node := range f.Nodes() {
+				node.RestartEmpty()
+			}
+			assert.NoError(f, f.rival().Do(ctx, name, ttl, nothing), "B enters at once")
+			assert.NoError(f, workCtx.Err())
+			<-workCtx.Done()
+			assert.Equal(f, ttl/3, f.elapsed())
+			return nil
+		})
+		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+	})
+}
+
+// Whether the work sees the loss when it resumes depends on the Go scheduler, so it is not tested.
+func TestPauseEndsInErrLost(t *testing.T) {
+	forEach(t, chapters(3, 7), func(f *fixture) {
+		err := f.Do(ctx, name, ttl, func(context.Context) error {
+			f.a.Freeze()
+			time.Sleep(2 * ttl)
+			f.a.Thaw()
+			return nil
+		})
+		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+	})
+}
+
+// A renewal is sent after a third of the TTL, and each silent connection then costs 5 s.
+func TestSilentRenewalUsesUpTheLease(t *testing.T) {
+	for _, tt := range []struct {
+		ttl      time.Duration
+		silent   int
+		wantLost bool
+	}{
+		{ttl: 7 * time.Second, silent: 1, wantLost: true},
+		{ttl: 8 * time.Second, silent: 1, wantLost: false},
+		{ttl: 30 * time.Second, silent: 3, wantLost: false},
+		{ttl: 30 * time.Second, silent: 4, wantLost: true},
+	} {
+		t.Run(fmt.Sprintf("TTL %v, %d silent", tt.ttl, tt.silent), func(t *testing.T) {
+			forEach(t, chapters(4, 5), func(f *fixture) {
+				f.silence(resp.Extends, tt.silent)
+				err := f.Do(ctx, name, tt.ttl, workForAMinute)
+				assert.Equal(f, tt.wantLost, err != nil, "%v", err)
+			})
+		})
+	}
+}
+
+// workForAMinute stops early if it is cancelled.
+func workForAMinute(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+	case <-time.After(time.Minute):
+	}
+	return nil
+}
+
+// The reply comes after 4.5 s. The first renewal is due 2 s later, but the lease lasts only 6 s.
+func TestSlowAcquireLosesTheLockBeforeItsFirstRenewal(t *testing.T) {
+	forEach(t, chapters(4, 5), func(f *fixture) {
+		f.Nodes()[0].Hang()
+		time.AfterFunc(4500*time.Millisecond, f.Nodes()[0].Resume)
+		assert.ErrorIs(f, f.Do(ctx, name, 6*time.Second, workForAMinute), f.chapter.ErrLockLost)
+	})
+}
+
+// poolSize is below the simulator's default, as it requires of a client that waits for its pool.
+const poolSize = 5
+
+// blockPool occupies each of rdb's connections with a BLPOP that gets no reply.
+func (f *fixture) blockPool(rdb redis.UniversalClient) {
+	f.silence(resp.Named("BLPOP"), poolSize)
+	for range poolSize {
+		go rdb.BLPop(ctx, 0, "jobs")
+	}
+	time.Sleep(time.Millisecond)
+}
+
+func TestFullPoolStarvesTheLock(t *testing.T) {
+	smallPool := func(o *redis.Options) { o.PoolSize = poolSize }
+	t.Run("shared client", func(t *testing.T) {
+		forEach(t, chapters(4, 5), func(f *fixture) {
+			err := f.Do(ctx, name, ttl, func(ctx context.Context) error {
+				f.blockPool(f.rdbs[0])
+				assert.NoError(f, workForAMinute(ctx))
+				assert.ErrorIs(f, context.Cause(ctx), f.chapter.ErrLockLost)
+				return nil
+			})
+			assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+		}, smallPool)
+	})
+	t.Run("own client", func(t *testing.T) {
+		forEach(t, chapters(4, 5), func(f *fixture) {
+			f.blockPool(f.a.Connect(f.Nodes()[0], smallPool))
+			assert.NoError(f, f.Do(ctx, name, ttl, workForAMinute))
+		}, smallPool)
+	})
+	t.Run("MaxActiveConns", func(t *testing.T) {
+		forEach(t, chapters(3, 5), func(f *fixture) {
+			f.blockPool(f.rdbs[0])
+			assert.ErrorIs(f, f.Do(ctx, name, ttl, f.mustNotRun), redis.ErrPoolExhausted)
+		}, func(o *redis.Options) { o.MaxActiveConns = poolSize })
+	})
+}
+
+// go-redis resends A's acquire while the first copy is still in the network. A's key is deleted,
+// B holds the lock and releases it, and the first copy then recreates A's key.
+func TestDelayedDuplicateAcquireHidesALoss(t *testing.T) {
+	forEach(t, chapters(3, 5), func(f *fixture) {
+		first := f.a.DeliverLate(resp.Acquires)
+		err := f.Do(ctx, name, ttl, func(context.Context) error {
+			f.Nodes()[0].Delete(key)
+			require.NoError(f, f.rival().Do(ctx, name, ttl, nothing))
+			first.Deliver()
+			return nil
+		})
+		assert.NoError(f, err, "although B was in the critical section too")
+	})
+}

@@ -1,0 +1,117 @@
+package limits_test
+
+import (
+	"context"
+	"net"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/sim"
+)
+
+// Three clients start together, and each is closest to another node.
+func TestSplitVoteLeavesEveryCallerBusy(t *testing.T) {
+	forEach(t, chapters(6, 7), func(f *fixture) {
+		var lockers []locks.Locker
+		for closest, process := range []string{"B", "C", "D"} {
+			_, rdbs := f.connect(process)
+			for i, rdb := range rdbs {
+				delay := 10 * time.Millisecond
+				if i == closest {
+					delay = time.Millisecond
+				}
+				rdb.AddHook(sim.Delay(delay))
+			}
+			lockers = append(lockers, f.chapter.New(locks.Options{}, rdbs...))
+		}
+		var callers sync.WaitGroup
+		for _, locker := range lockers {
+			callers.Go(func() {
+				_, err := locker.TryLock(ctx, name, ttl)
+				assert.ErrorIs(f, err, f.chapter.ErrNotAcquired)
+			})
+		}
+		callers.Wait()
+		assert.Zero(f, f.keys())
+	})
+}
+
+// N3 is down during the acquire, so A has only N1 and N2. N1 then fails for one renewal.
+func TestBareMajorityIsLostByOneFailedRenewal(t *testing.T) {
+	forEach(t, chapters(6, 7), func(f *fixture) {
+		n1, n3 := f.Nodes()[0], f.Nodes()[2]
+		n3.Crash()
+		err := f.Do(ctx, name, ttl, func(ctx context.Context) error {
+			n3.Restart()
+			n1.Hang()
+			f.AdvanceTo(11 * time.Second)
+			n1.Resume()
+			assert.ErrorIs(f, context.Cause(ctx), f.chapter.ErrLockLost, "long before the deadline")
+			assert.Equal(f, 2, f.keys())
+			return nil
+		})
+		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+	})
+}
+
+// A new connection takes four round trips: TCP, HELLO and two for CLIENT. The acquire is the fifth.
+func TestNodeTimeoutIncludesConnecting(t *testing.T) {
+	t.Run("45 ms", func(t *testing.T) {
+		forEach(t, chapters(6, 7), func(f *fixture) {
+			assert.NoError(f, f.Do(ctx, name, ttl, nothing))
+		}, roundTrip(45*time.Millisecond))
+	})
+	t.Run("55 ms", func(t *testing.T) {
+		forEach(t, chapters(6, 7), func(f *fixture) {
+			assert.ErrorContains(f, f.Do(ctx, name, ttl, f.mustNotRun), "no quorum")
+		}, roundTrip(55*time.Millisecond))
+	})
+	t.Run("200 ms, connected", func(t *testing.T) {
+		forEach(t, chapters(6, 7), func(f *fixture) {
+			f.openConnections(1)
+			assert.NoError(f, f.Do(ctx, name, ttl, nothing))
+		}, roundTrip(200*time.Millisecond))
+	})
+}
+
+// roundTrip adds latency, and restores the parts of go-redis's handshake that the simulator omits.
+func roundTrip(d time.Duration) option {
+	return func(o *redis.Options) {
+		o.DisableIdentity = false
+		o.MaintNotificationsConfig = nil
+		dial := o.Dialer
+		o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			time.Sleep(d)
+			conn, err := dial(ctx, network, addr)
+			return slowConn{conn, d}, err
+		}
+	}
+}
+
+type slowConn struct {
+	net.Conn
+	delay time.Duration
+}
+
+func (c slowConn) Write(b []byte) (int, error) {
+	time.Sleep(c.delay)
+	return c.Conn.Write(b)
+}
+
+func TestStallInsideUnlockIsErrLost(t *testing.T) {
+	forEach(t, chapters(6, 7), func(f *fixture) {
+		lock := f.mustLock()
+		f.a.Freeze()
+		unlocked := make(chan error, 1)
+		go func() { unlocked <- lock.Unlock(ctx) }()
+		time.Sleep(400 * time.Millisecond)
+		f.a.Thaw()
+		require.ErrorIs(f, <-unlocked, f.chapter.ErrLockLost)
+	})
+}
