@@ -27,7 +27,7 @@ const (
 	key  = "lock:order:1"
 	ttl  = 30 * time.Second
 
-	counterKey = "fence:{lock:order:1}"
+	counterKey = "fence:{" + key + "}"
 )
 
 func TestAcquireExcludesOthersUntilRelease(t *testing.T) {

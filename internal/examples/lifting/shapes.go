@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -17,7 +18,7 @@ import (
 func skipIfBusy(ctx context.Context, rdb *redis.Client, work func(context.Context) error) error {
 	lease, err := lock.TryLock(ctx, rdb, "report", 30*time.Second)
 	if errors.Is(err, lock.ErrBusy) {
-		return nil // Another process is doing the work.
+		return nil // Another process is doing the work, or has just crashed.
 	}
 	if err != nil {
 		return err
@@ -63,6 +64,32 @@ func withMutex(ctx context.Context, m mutex, work func(context.Context) error) (
 	}
 	defer func() { err = errors.Join(err, unlock()) }() // A bare defer would drop ErrLost.
 	return work(workCtx)
+}
+
+// namedLocks is for an interface that unlocks by name.
+type namedLocks struct {
+	rdb    *redis.Client
+	leases sync.Map // from name to *lock.Lease
+}
+
+func (n *namedLocks) TryLock(ctx context.Context, name string) error {
+	lease, err := lock.TryLock(ctx, n.rdb, name, 30*time.Second)
+	if err != nil {
+		return err
+	}
+	if _, held := n.leases.LoadOrStore(name, lease); held {
+		_ = lease.Unlock(ctx) // A local holder has lost the lock, and has yet to unlock.
+		return lock.ErrBusy
+	}
+	return nil
+}
+
+func (n *namedLocks) Unlock(ctx context.Context, name string) error {
+	lease, held := n.leases.LoadAndDelete(name)
+	if !held {
+		return lock.ErrLost
+	}
+	return lease.(*lock.Lease).Unlock(ctx)
 }
 
 func lead(ctx context.Context, rdb *redis.Client, work func(context.Context) error) {

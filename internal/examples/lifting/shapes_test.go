@@ -203,6 +203,23 @@ func TestNestedPairPassesOnTheLoss(t *testing.T) {
 	})
 }
 
+// After a loss, the old holder's Unlock must not find a local successor's lease.
+func TestUnlockByNameRefusesASecondLocalHolder(t *testing.T) {
+	simulate(t, func(w *sim.World, node *sim.Node, rdb *redis.Client) {
+		ctx, named := context.Background(), &namedLocks{rdb: rdb}
+		require.NoError(w, named.TryLock(ctx, "order:1"))
+		node.Delete("lock:order:1")
+
+		assert.ErrorIs(w, named.TryLock(ctx, "order:1"), lock.ErrBusy)
+		assert.Empty(w, node.Value("lock:order:1"), "the refused lease is released")
+		assert.ErrorIs(w, named.Unlock(ctx, "order:1"), lock.ErrLost)
+
+		require.NoError(w, named.TryLock(ctx, "order:1"))
+		assert.NoError(w, named.Unlock(ctx, "order:1"))
+		assert.ErrorIs(w, named.Unlock(ctx, "order:1"), lock.ErrLost)
+	})
+}
+
 // Two processes have an hourly timer, which fires up to 20 ms late. One of them runs each hour.
 func TestMarkerSuitsAnHourlyTimer(t *testing.T) {
 	simulate(t, func(w *sim.World, _ *sim.Node, rdb *redis.Client) {

@@ -56,6 +56,24 @@ func TestSmallAndProductionLocksExcludeEachOther(t *testing.T) {
 	}
 }
 
+// Chapter 01's lock stands for a hand-written one: SETNX, and a plain DEL.
+func TestHandWrittenLockSharesTheKeyAndKeepsItsBug(t *testing.T) {
+	sim.Run(t, func(w *sim.World) {
+		old := story.NewStage(w, locks.NaiveSetNX.Small()).Actor("A").Locker
+		replacement := story.NewStage(w, locks.Watchdog.Small()).Actor("B").Locker
+		assert.ErrorIs(w, contend(w, old, replacement), context.DeadlineExceeded)
+		assert.ErrorIs(w, contend(w, replacement, old), context.DeadlineExceeded)
+
+		ctx := context.Background()
+		expired, err := old.TryLock(ctx, order, time.Second)
+		require.NoError(w, err)
+		err = replacement.Do(ctx, order, story.TTL, func(context.Context) error {
+			return expired.Unlock(ctx)
+		})
+		assert.ErrorIs(w, err, locks.Watchdog.Small().ErrLockLost)
+	})
+}
+
 func TestMixingReentrantLocksIsAnError(t *testing.T) {
 	withBothLocks(t, locks.Reentrant, func(t require.TestingT, small, large locks.Locker) {
 		assert.ErrorContains(t, contend(t, small, large), "WRONGTYPE")

@@ -41,6 +41,8 @@ var (
 	generatedBlock  = regexp.MustCompile(`(?ms)^<!-- gen:.*?^<!-- /gen -->$`)
 	notRunBlock     = regexp.MustCompile(
 		"(?ms)^ *<!-- not run: \\S[^\n]* -->\n( *```.*?^ *```$|[^\n]*)")
+	// A block that .ci/run extracts from the page by its name, and runs.
+	runByCIBlock = regexp.MustCompile("(?ms)^<!-- run by CI: (\\w+) -->\n```.*?^```$")
 )
 
 // Parts of a page to check. Each pattern captures the text to check in its only group.
@@ -64,7 +66,7 @@ type problem struct {
 func (idx *index) checkPage(name, text string) []problem {
 	prose := without(text, codeBlock, inlineCode)
 	handwritten := without(text, generatedBlock, markdownExample)
-	runnable := without(handwritten, notRunBlock)
+	runnable := without(handwritten, notRunBlock, runByCIBlock)
 	checkLink := func(target string) error { return idx.checkLink(name, target) }
 
 	problems := slices.Concat(
@@ -72,6 +74,7 @@ func (idx *index) checkPage(name, text string) []problem {
 		scan(prose, referenceLink, checkLink),
 		scan(prose, htmlLink, checkLink),
 		scan(handwritten, goBlock, func(string) error { return errPastedCode }),
+		scan(handwritten, runByCIBlock, idx.checkRunByCI),
 		scan(runnable, shellBlock, idx.checkCommand),
 		scan(without(runnable, shellBlock), inlineCommand, idx.checkCommand),
 		// Commands are skipped here because a -run pattern need not be a full test name.
