@@ -67,13 +67,13 @@ func Do(ctx context.Context, rdb redis.UniversalClient, name string, ttl time.Du
 // The delay between two attempts doubles from minDelay up to maxDelay.
 const minDelay, maxDelay = 10 * time.Millisecond, 500 * time.Millisecond
 
-// retry calls attempt while the lock is busy, until ctx is done. The delay has jitter, so that
-// waiters do not all retry together.
+// retry calls attempt while the lock is busy, until ctx is done or Redis fails. The delay has
+// jitter, so that waiters do not all retry together.
 func retry(ctx context.Context, attempt func() (acquired bool, err error)) error {
 	wasBusy := false
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		acquired, err := attempt()
-		// A retry that the end of the wait cuts short is not an outage.
+		// If the end of the wait cuts a retry short, report Redis's last reply.
 		if wasBusy && ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 			return fmt.Errorf("%w: %w", ErrBusy, err)
 		}

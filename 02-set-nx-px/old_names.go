@@ -26,7 +26,8 @@ type Lock = deprecated.Lock
 type Option = deprecated.Option
 
 var (
-	// Deprecated: Use ErrNotAcquired in 03-safe-release/production.
+	// Deprecated: Use ErrNotAcquired in 03-safe-release/production. It never matches an error of
+	// [Do], which returns [ErrBusy].
 	ErrNotAcquired = deprecated.ErrNotAcquired
 
 	// Deprecated: Use ErrNotHeld in 03-safe-release/production.

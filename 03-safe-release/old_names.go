@@ -27,7 +27,8 @@ type Lock = production.Lock
 type Option = production.Option
 
 var (
-	// Deprecated: Use [production.ErrNotAcquired].
+	// Deprecated: Use [production.ErrNotAcquired]. It never matches an error of [Do], which returns
+	// [ErrBusy].
 	ErrNotAcquired = production.ErrNotAcquired
 
 	// Deprecated: Use [production.ErrNotHeld].

@@ -28,7 +28,8 @@ type Lock = production.Lock
 type Option = production.Option
 
 var (
-	// Deprecated: Use [production.ErrNotAcquired].
+	// Deprecated: Use [production.ErrNotAcquired]. It never matches an error of [Do] or [TryLock],
+	// which return [ErrBusy].
 	ErrNotAcquired = production.ErrNotAcquired
 
 	// Deprecated: Use [production.ErrNotHeld].
@@ -43,7 +44,8 @@ var (
 	// Deprecated: Use [production.ErrReleaseUnconfirmed].
 	ErrReleaseUnconfirmed = production.ErrReleaseUnconfirmed
 
-	// Deprecated: Use [production.ErrLockLost].
+	// Deprecated: Use [production.ErrLockLost]. It never matches an error of [Do] or a [Lease],
+	// which return [ErrLost].
 	ErrLockLost = production.ErrLockLost
 )
 

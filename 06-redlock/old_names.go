@@ -35,7 +35,8 @@ type Config = production.Config
 type Duration = production.Duration
 
 var (
-	// Deprecated: Use [production.ErrNotAcquired].
+	// Deprecated: Use [production.ErrNotAcquired]. It never matches an error of [Do] or [TryLock],
+	// which return [ErrBusy].
 	ErrNotAcquired = production.ErrNotAcquired
 
 	// Deprecated: Use [production.ErrNotHeld].
@@ -50,7 +51,8 @@ var (
 	// Deprecated: Use [production.ErrReleaseUnconfirmed].
 	ErrReleaseUnconfirmed = production.ErrReleaseUnconfirmed
 
-	// Deprecated: Use [production.ErrLockLost].
+	// Deprecated: Use [production.ErrLockLost]. It never matches an error of [Do] or a [Lease],
+	// which return [ErrLost].
 	ErrLockLost = production.ErrLockLost
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// ErrBusy means that the lock was not acquired, because it was held when Redis last replied.
+// ErrBusy means that the lock was not acquired: a majority replied, but too few voted for it.
 var ErrBusy = errors.New("lock busy")
 
 // ErrLost means that the lock was lost, or that Redis did not confirm its release.
@@ -26,6 +26,7 @@ var ErrLost = errors.New("lock lost")
 var errLateReply = errors.New("the lease ran out before Redis replied")
 
 // nodeTimeout keeps a hung node from using up the lease, if the TTL is several seconds.
+// It includes the time to connect.
 const nodeTimeout = 250 * time.Millisecond
 
 // broadcast runs a script on all nodes in parallel, and returns the positive replies: the votes.
@@ -103,7 +104,7 @@ const maxFence = 1<<53 - 1
 
 // A Grant is a successful acquisition.
 type Grant struct {
-	Fence    int64     // the fencing token, higher than that of every earlier holder
+	Fence    int64     // higher than every earlier holder's, if no node has lost its counter
 	Deadline time.Time // when the holder must stop, unless it renews
 }
 
@@ -160,7 +161,8 @@ local key, token, ttl = KEYS[1], ARGV[1], ARGV[2]
 if redis.call('GET', key) ~= token then return 0 end
 return redis.call('PEXPIRE', key, ttl)`
 
-// Renew resets the lock's TTL if token still holds it on a majority of the nodes.
+// Renew resets the lock's TTL if token still holds it on a majority of the nodes. Provided that a
+// majority replies, a node that fails counts as a refusal.
 func Renew(ctx context.Context, nodes []redis.UniversalClient, key, token string,
 	ttl time.Duration) (renewed bool, err error) {
 	if err := checkTTL(ttl); err != nil {
@@ -177,8 +179,8 @@ func validUntil(sent time.Time, ttl time.Duration) time.Time {
 }
 
 // Watch renews the lock until ctx is done. It cancels the returned context with ErrLost when a
-// renewal is refused, or when the deadline passes. Each renewal moves the deadline. The ttl must be
-// the one that was passed to Acquire.
+// renewal is refused, or when the deadline passes. A successful renewal moves the deadline. The ttl
+// must be the one that was passed to Acquire.
 func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string,
 	deadline time.Time, ttl time.Duration) context.Context {
 	leaseCtx, cancel := context.WithCancelCause(ctx)
@@ -201,7 +203,7 @@ func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string
 			renewed, err := Renew(leaseCtx, nodes, key, token, ttl)
 			switch {
 			case err != nil: // The outcome is unknown, so keep the old deadline.
-				delay = ttl / 30 // Retry soon: about 20 attempts fit before the deadline.
+				delay = ttl / 30 // Retry soon: up to 20 attempts fit, if they fail quickly.
 			case renewed:
 				delay = ttl / 3
 				expiry.Reset(time.Until(validUntil(sent, ttl)))
@@ -217,7 +219,7 @@ func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string
 // The rest is the calling code, which takes a lock's name and is all that an application needs.
 
 // Do waits for the named lock, runs work and releases the lock. Its ctx limits both the wait and
-// the work. If the lock is lost, it cancels the work's context and returns ErrLost.
+// the work. If it finds the lock lost, it cancels the work's context and returns ErrLost.
 // The work must pass fence to the storage.
 func Do(ctx context.Context, nodes []redis.UniversalClient, name string, ttl time.Duration,
 	work func(ctx context.Context, fence int64) error) error {
@@ -231,14 +233,14 @@ func Do(ctx context.Context, nodes []redis.UniversalClient, name string, ttl tim
 // The delay between two attempts doubles from minDelay up to maxDelay.
 const minDelay, maxDelay = 10 * time.Millisecond, 500 * time.Millisecond
 
-// WaitForLock calls TryLock while the lock is busy, until ctx is done. The delay has jitter, so
-// that waiters do not all retry together.
+// WaitForLock calls TryLock while the lock is busy, until ctx is done or Redis fails. A command in
+// flight can outlast ctx. The delay has jitter, so that waiters do not all retry together.
 func WaitForLock(ctx context.Context, nodes []redis.UniversalClient, name string,
 	ttl time.Duration) (*Lease, error) {
 	wasBusy := false
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		lease, err := TryLock(ctx, nodes, name, ttl)
-		// A retry that the end of the wait cuts short is not an outage.
+		// If the end of the wait cuts a retry short, report Redis's last reply.
 		if wasBusy && ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 			return nil, fmt.Errorf("%w: %w", ErrBusy, err)
 		}
@@ -276,7 +278,7 @@ func TryLock(ctx context.Context, nodes []redis.UniversalClient, name string,
 	}, nil
 }
 
-// A Lease is a held lock. It is renewed until it is released, so call either Run or Unlock, once.
+// A Lease is a held lock. It is renewed until it is released or lost, so call Run or Unlock, once.
 type Lease struct {
 	nodes      []redis.UniversalClient
 	key, token string
@@ -286,7 +288,8 @@ type Lease struct {
 }
 
 // Run runs work and then calls Unlock, even after a panic. The work's context is cancelled when
-// ctx is, or when the lock is lost. If the lease has already ended, Run does not call work.
+// ctx is, or when the watchdog reports a loss. After that report or Unlock, Run does not call work.
+// A process pause delays the report too, so work can start or continue although the lock is lost.
 func (l *Lease) Run(ctx context.Context,
 	work func(ctx context.Context, fence int64) error) (err error) {
 	if l.ctx.Err() != nil {
@@ -305,7 +308,7 @@ func (l *Lease) Run(ctx context.Context,
 }
 
 // Context is for work that cannot use Run. It is cancelled by Unlock, or with the cause ErrLost
-// when the lock is lost. It ignores the caller's context, and therefore a shutdown.
+// by the watchdog. It ignores the caller's context, and so a shutdown or an outer lock's loss.
 func (l *Lease) Context() context.Context {
 	return l.ctx
 }

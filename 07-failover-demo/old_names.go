@@ -32,7 +32,8 @@ type Option = production.Option
 type Guard = production.Guard
 
 var (
-	// Deprecated: Use [production.ErrNotAcquired].
+	// Deprecated: Use [production.ErrNotAcquired]. It never matches an error of [Do] or [TryLock],
+	// which return [ErrBusy].
 	ErrNotAcquired = production.ErrNotAcquired
 
 	// Deprecated: Use [production.ErrNotHeld].
@@ -47,7 +48,8 @@ var (
 	// Deprecated: Use [production.ErrReleaseUnconfirmed].
 	ErrReleaseUnconfirmed = production.ErrReleaseUnconfirmed
 
-	// Deprecated: Use [production.ErrLockLost].
+	// Deprecated: Use [production.ErrLockLost]. It never matches an error of [Do] or a [Lease],
+	// which return [ErrLost].
 	ErrLockLost = production.ErrLockLost
 
 	// Deprecated: Use [production.ErrStale].

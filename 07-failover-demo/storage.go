@@ -16,7 +16,8 @@ local highest = redis.call('HGET', key, 'fence') or 0
 if tonumber(fence) > tonumber(highest) then redis.call('HSET', key, 'fence', fence) end
 return redis.call('HGET', key, 'value') or ''`
 
-// Read returns the named item's value, or "" if there is none.
+// Read returns the named item's value, or "" if there is none. It does not report a stale fence;
+// only Write does.
 func Read(ctx context.Context, storage redis.UniversalClient, name string,
 	fence int64) (value string, err error) {
 	return storage.Eval(ctx, readScript, []string{"guard:" + name}, fence).Text()
@@ -31,8 +32,10 @@ redis.call('HSET', key, 'fence', fence, 'value', value)
 return 1`
 
 // Write stores the named item's value, unless a later holder has read or written it. That is not an
-// error, so check accepted. The fence orders holders, not one holder's writes: write an item once
-// per fence, or a delayed duplicate of the first write can undo the second.
+// error, so check accepted. After a lost reply, it can be false although the value was stored.
+//
+// The fence orders holders, not one holder's writes: write an item once per fence, or a delayed
+// duplicate of the first write can undo the second.
 func Write(ctx context.Context, storage redis.UniversalClient, name, value string,
 	fence int64) (accepted bool, err error) {
 	return storage.Eval(ctx, writeScript, []string{"guard:" + name}, fence, value).Bool()
