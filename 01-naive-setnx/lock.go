@@ -73,7 +73,7 @@ func retry(ctx context.Context, attempt func() (acquired bool, err error)) error
 	wasBusy := false
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		acquired, err := attempt()
-		// If the end of the wait cuts a retry short, report Redis's last reply.
+		// If the end of the wait cuts a retry short, the previous attempt's result stands.
 		if wasBusy && ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 			return fmt.Errorf("%w: %w", ErrBusy, err)
 		}

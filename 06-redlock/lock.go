@@ -16,7 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// ErrBusy means that the lock was not acquired: a majority replied, but too few voted for it.
+// ErrBusy means that the lock was not acquired: the last complete attempt got too few votes.
 var ErrBusy = errors.New("lock busy")
 
 // ErrLost means that the lock was lost, or that Redis did not confirm its release.
@@ -205,7 +205,7 @@ func WaitForLock(ctx context.Context, nodes []redis.UniversalClient, name string
 	wasBusy := false
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		lease, err := TryLock(ctx, nodes, name, ttl)
-		// If the end of the wait cuts a retry short, report Redis's last reply.
+		// If the end of the wait cuts a retry short, the previous attempt's result stands.
 		if wasBusy && ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 			return nil, fmt.Errorf("%w: %w", ErrBusy, err)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"sync"
 	"testing"
 	"time"
 
@@ -88,6 +89,17 @@ func TestHungRedisOverrunsTheAcquire(t *testing.T) {
 			assert.ErrorIs(f, f.Do(ctx, name, ttl, f.mustNotRun), os.ErrDeadlineExceeded)
 			assert.Equal(f, 20*time.Second, f.elapsed())
 		})
+	})
+	t.Run("callers queue for the pool", func(t *testing.T) {
+		forEach(t, chapters(3, 5), func(f *fixture) {
+			f.Nodes()[0].Hang()
+			var callers sync.WaitGroup
+			for range 10 * poolSize {
+				callers.Go(func() { assert.Error(f, f.Do(ctx, name, ttl, f.mustNotRun)) })
+			}
+			callers.Wait()
+			assert.Greater(f, f.elapsed(), 20*time.Second)
+		}, smallPool)
 	})
 }
 

@@ -48,6 +48,13 @@ type fixture struct {
 // option changes a setting of A's go-redis clients.
 type option = func(*redis.Options)
 
+func contextTimeoutEnabled(o *redis.Options) { o.ContextTimeoutEnabled = true }
+
+// poolSize is below the simulator's default, as it requires of a client that waits for its pool.
+const poolSize = 5
+
+func smallPool(o *redis.Options) { o.PoolSize = poolSize }
+
 // forEach runs test with each chapter's lock.go, in a simulation of its own.
 func forEach(t *testing.T, chapters []locks.Chapter, test func(*fixture), opts ...option) {
 	for _, ch := range chapters {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/resp"
 )
 
@@ -45,8 +46,9 @@ func TestLostKeyIsNoticedAtTheNextRenewal(t *testing.T) {
 func TestPauseEndsInErrLost(t *testing.T) {
 	forEach(t, chapters(3, 7), func(f *fixture) {
 		err := f.Do(ctx, name, ttl, func(context.Context) error {
+			time.Sleep(9 * time.Second) // until just before the first renewal
 			f.a.Freeze()
-			time.Sleep(2 * ttl)
+			time.Sleep(22 * time.Second)
 			f.a.Thaw()
 			return nil
 		})
@@ -94,9 +96,6 @@ func TestSlowAcquireLosesTheLockBeforeItsFirstRenewal(t *testing.T) {
 	})
 }
 
-// poolSize is below the simulator's default, as it requires of a client that waits for its pool.
-const poolSize = 5
-
 // blockPool occupies each of rdb's connections with a BLPOP that gets no reply.
 func (f *fixture) blockPool(rdb redis.UniversalClient) {
 	f.silence(resp.Named("BLPOP"), poolSize)
@@ -107,11 +106,12 @@ func (f *fixture) blockPool(rdb redis.UniversalClient) {
 }
 
 func TestFullPoolStarvesTheLock(t *testing.T) {
-	smallPool := func(o *redis.Options) { o.PoolSize = poolSize }
 	t.Run("shared client", func(t *testing.T) {
-		forEach(t, chapters(4, 5), func(f *fixture) {
+		forEach(t, chapters(4, 7), func(f *fixture) {
 			err := f.Do(ctx, name, ttl, func(ctx context.Context) error {
-				f.blockPool(f.rdbs[0])
+				for _, rdb := range f.rdbs {
+					f.blockPool(rdb)
+				}
 				assert.NoError(f, workForAMinute(ctx))
 				assert.ErrorIs(f, context.Cause(ctx), f.chapter.ErrLockLost)
 				return nil
@@ -133,17 +133,30 @@ func TestFullPoolStarvesTheLock(t *testing.T) {
 	})
 }
 
-// go-redis resends A's acquire while the first copy is still in the network. A's key is deleted,
-// B holds the lock and releases it, and the first copy then recreates A's key.
-func TestDelayedDuplicateAcquireHidesALoss(t *testing.T) {
-	forEach(t, chapters(3, 5), func(f *fixture) {
-		first := f.a.DeliverLate(resp.Acquires)
+// A's acquire to N1 is delayed, and A succeeds by a resend or with the other nodes. A's key is
+// lost, B holds the lock and releases it, and the delayed acquire then recreates A's key on N1.
+func TestDelayedAcquireHidesALoss(t *testing.T) {
+	forEach(t, chapters(3, 7), func(f *fixture) {
+		delayed := f.a.DeliverLate(resp.Acquires)
 		err := f.Do(ctx, name, ttl, func(context.Context) error {
-			f.Nodes()[0].Delete(key)
+			f.Nodes()[len(f.Nodes())-1].Delete(key)
 			require.NoError(f, f.rival().Do(ctx, name, ttl, nothing))
-			first.Deliver()
+			delayed.Deliver()
 			return nil
 		})
 		assert.NoError(f, err, "although B was in the critical section too")
+	})
+}
+
+// The replica is promoted without A's key. A's node stays a primary, and renews it as before.
+func TestSplitBrainGoesUnnoticed(t *testing.T) {
+	forEach(t, chapters(3, 5), func(f *fixture) {
+		err := f.Do(ctx, name, ttl, func(workCtx context.Context) error {
+			b := f.chapter.New(locks.Options{}, f.AddClient("B", f.AddNode("promoted")).Redis())
+			assert.NoError(f, b.Do(ctx, name, ttl, nothing))
+			time.Sleep(ttl / 2)
+			return workCtx.Err()
+		})
+		assert.NoError(f, err)
 	})
 }

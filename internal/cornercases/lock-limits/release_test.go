@@ -75,8 +75,6 @@ func TestReleaseSurvivesThreeSilentConnections(t *testing.T) {
 	})
 }
 
-func contextTimeoutEnabled(o *redis.Options) { o.ContextTimeoutEnabled = true }
-
 // The timeout starts with the release, and does not cut off a slow reply.
 func TestSlowReleaseAfterLongWorkSucceeds(t *testing.T) {
 	forEach(t, chapters(1, 5), func(f *fixture) {
