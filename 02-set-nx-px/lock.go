@@ -50,7 +50,7 @@ func Release(ctx context.Context, rdb redis.UniversalClient,
 }
 
 // releaseTimeout replaces the caller's deadline, and fits go-redis's four attempts of 5 s each.
-// No attempt starts after it, but one in progress runs until the client's ReadTimeout.
+// No attempt starts after it, but one in progress can run until the client's ReadTimeout.
 const releaseTimeout = 20 * time.Second
 
 // Do waits for the named lock until ctx is done, runs work and releases the lock. It returns

@@ -119,6 +119,14 @@ func TestFullPoolStarvesTheLock(t *testing.T) {
 			assert.ErrorIs(f, err, f.chapter.ErrLockLost)
 		}, smallPool)
 	})
+	t.Run("acquire", func(t *testing.T) {
+		forEach(t, chapters(3, 7), func(f *fixture) {
+			for _, rdb := range f.rdbs {
+				f.blockPool(rdb)
+			}
+			assert.Error(f, f.Do(ctx, name, ttl, f.mustNotRun))
+		}, smallPool)
+	})
 	t.Run("own client", func(t *testing.T) {
 		forEach(t, chapters(4, 5), func(f *fixture) {
 			f.blockPool(f.a.Connect(f.Nodes()[0], smallPool))
