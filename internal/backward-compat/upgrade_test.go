@@ -107,16 +107,24 @@ func judgeExercises(t *testing.T, commit, generator string) {
 	run(t, solutions, repo.CleanEnv(), "go", "test", "-vet=off", "./...")
 }
 
-// Copies that the release's own make lift wrote are updated in place by the current one.
+// Copies that a release's own make lift wrote are updated in place by the current one.
 func TestLiftedCopiesUpdateCleanly(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	if _, err := exec.LookPath("make"); err != nil {
 		t.Skip("make is not installed")
 	}
 	t.Parallel()
+	t.Run(beforeProduction, func(t *testing.T) {
+		updateCopies(t, beforeProduction, "release.go", "rollback.go")
+	})
+	t.Run(withLease, func(t *testing.T) { updateCopies(t, withLease) })
+}
+
+// updateCopies takes the files that every lock has gained since the release.
+func updateCopies(t *testing.T, commit string, newFiles ...string) {
 	root := rootWithHistory(t)
 	release := t.TempDir()
-	require.NoError(t, os.CopyFS(release, releasedFiles(t, root, beforeProduction)))
+	require.NoError(t, os.CopyFS(release, releasedFiles(t, root, commit)))
 
 	// With this repository's requirements, the module has nothing to download.
 	shop := t.TempDir()
@@ -135,8 +143,11 @@ func TestLiftedCopiesUpdateCleanly(t *testing.T) {
 			after := inspectCopy(t, dest)
 			assert.NotEqual(t, before.header, after.header, "the copy was not updated")
 			assert.Equal(t, before.packageName, after.packageName)
-			assert.ElementsMatch(t, append(before.files, "release.go", "rollback.go"), after.files,
-				"a file was added, removed or backed up")
+			want := append(before.files, newFiles...)
+			if lock == "06" || lock == "07" {
+				want = append(want, "splitvote.go")
+			}
+			assert.ElementsMatch(t, want, after.files, "a file was added, removed or backed up")
 			run(t, dest, repo.CleanEnv(), "go", "vet", "./...") // also compiles the tests
 		})
 	}
