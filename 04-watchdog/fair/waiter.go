@@ -55,14 +55,14 @@ func (l *Locker) newWaiter() (*waiter, error) {
 // attempt tries to acquire the lock once. If the lock is busy, the same command joins the queue or
 // refreshes the waiter's entry.
 func (w *waiter) attempt(
-	ctx context.Context, name string, ttl time.Duration, b *backoff,
+	ctx context.Context, name string, ttl time.Duration, policy retryPolicy,
 ) (*Lock, error) {
 	lease, err := w.locker.prepareLease(name)
 	if err != nil {
 		return nil, err
 	}
 	req := w.newAcquireRequest(lease, ttl)
-	lock, err := w.locker.attempt(ctx, name, ttl, b, lease, req)
+	lock, err := w.locker.attempt(ctx, name, ttl, policy, lease, req)
 	if err != nil {
 		w.recordFailure(attemptRecord{lease: lease, req: req, err: err})
 		return nil, err
@@ -162,5 +162,5 @@ func (w *waiter) dequeueAndRelease(ctx context.Context) {
 	defer cancel()
 	l := w.last.lease
 	req := newRequest(l.rdb, queuedReleaseScript, queueKeys(l.key), l.token, w.id)
-	_, _ = req.doWithRetry(ctx, l.opts.newBackoff()) // best effort: the entry expires anyway
+	_, _ = req.doWithRetry(ctx, l.opts.newRetryPolicy()) // best effort: the entry expires anyway
 }

@@ -39,13 +39,13 @@ func (l *lease) releaseInBackground(ctx context.Context) {
 	}
 	ctx = context.WithoutCancel(ctx)
 	l.rollbacks.runInTurn(ctx, l.valid.start, func(ctx context.Context) error {
-		return retryWithBackoff(ctx, l.opts.newBackoff(), attempt)
+		return l.opts.newRetryPolicy().retry(ctx, attempt)
 	})
 }
 
 // releaseWithRetry tries to release until ctx is done.
 func (l *lease) releaseWithRetry(ctx context.Context) error {
-	err := retryWithBackoff(ctx, l.opts.newBackoff(), l.tryRelease)
+	err := l.opts.newRetryPolicy().retry(ctx, l.tryRelease)
 	if !isReleaseSettled(err) {
 		l.owner.addOrphan(l)
 	}

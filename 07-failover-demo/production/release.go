@@ -38,13 +38,13 @@ func (l *lease) releaseInBackground(ctx context.Context) {
 	}
 	ctx = context.WithoutCancel(ctx)
 	l.rollbacks.runInTurn(ctx, l.valid.start, func(ctx context.Context) error {
-		return retryWithBackoff(ctx, l.opts.newBackoff(), attempt)
+		return l.opts.newRetryPolicy().retry(ctx, attempt)
 	})
 }
 
 // releaseWithRetry tries to release until ctx is done.
 func (l *lease) releaseWithRetry(ctx context.Context) error {
-	return retryWithBackoff(ctx, l.opts.newBackoff(), l.tryRelease)
+	return l.opts.newRetryPolicy().retry(ctx, l.tryRelease)
 }
 
 // tryRelease makes one attempt to release. Once Redis has replied, later calls return the same
