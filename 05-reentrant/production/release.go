@@ -6,10 +6,7 @@ import (
 	"time"
 )
 
-// backgroundDelay lets a failed Unlock return, and perhaps be repeated, before the retries begin.
-const backgroundDelay = 10 * time.Millisecond
-
-// maxRetryTimeout is the longest that one of those retries waits for a reply.
+// maxRetryTimeout is the longest that a release in the background waits for one reply.
 const maxRetryTimeout = 8 * time.Second
 
 // release deletes the key if it still holds the token. If it has not succeeded when ctx is done, it
@@ -26,7 +23,6 @@ func (l *lease) release(ctx context.Context) error {
 // result for the next call of release.
 func (l *lease) releaseInBackground(ctx context.Context) {
 	defer l.inBackground.Store(false)
-	time.Sleep(backgroundDelay)
 
 	// The timeout starts short, for a silent connection, and grows, for a slow one. The queue's
 	// deadline does not shorten it, because each abandoned send keeps its connection for a while.
@@ -38,9 +34,7 @@ func (l *lease) releaseInBackground(ctx context.Context) {
 		return l.tryRelease(ctx)
 	}
 	ctx = context.WithoutCancel(ctx)
-	l.rollbacks.runInTurn(ctx, l.valid.start, func(ctx context.Context) error {
-		return l.opts.newRetryPolicy().retry(ctx, attempt)
-	})
+	l.rollbacks.retryInTurn(ctx, l.valid.start, l.opts.newRetryPolicy(), attempt)
 }
 
 // releaseWithRetry tries to release until ctx is done.

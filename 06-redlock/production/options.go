@@ -55,7 +55,7 @@ func WithBackoff(initial, maximum time.Duration) Option {
 // or a failover, counted from the first failed attempt. The default is 5 s; with 0, Lock returns
 // the first failure.
 //
-// Waiting for the lock or for a pooled connection is not an outage. A hung Redis that ties up the
+// Waiting for the lock or for a pooled connection is not an outage. An outage that ties up the
 // whole pool looks like the latter, so only the caller's context and [WithMaxWait] bound it.
 func WithPatience(d time.Duration) Option {
 	return func(l *Locker) { l.opts.patience = d }

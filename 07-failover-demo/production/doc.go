@@ -53,8 +53,8 @@
 //   - The winner of a contended lock may have a bare majority, and then tolerates no failure of
 //     those nodes for as long as it holds the lock.
 //   - After a split vote, an attempt gives the remaining nodes 500 ms to reply. A slower node
-//     cannot outvote a leftover key, which then blocks the lock until it expires. Lock allows up to
-//     1.5 s, within the request timeout, for a node that has not finished an earlier release.
+//     cannot outvote a leftover key, which then blocks the lock until it expires. With a request
+//     timeout below the default, a faster one may not either. See splitvote.go for the rules.
 //   - If it may wait for over two seconds, Lock retries a split vote with a competing attempt
 //     sooner. Other calls cannot, so one slow node slows down a lock for which they compete.
 //   - While a node hangs, each acquisition leaves goroutines waiting for it for several seconds.
@@ -62,6 +62,8 @@
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
 //     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback
 //     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
+//   - Retries in the background take turns, so under load some expire unsent and their keys stay.
+//   - Behind a proxy, calls for a dead shard occupy the pool that the other shards need.
 //   - A release that times out is retried in the background for about 20 s, while the process runs.
 //     A repeated Unlock waits for the retry in progress, and can time out behind it.
 //   - Each connection that has gone silent costs one timeout, so many of them fail a call or lose

@@ -3,6 +3,7 @@ package contract
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -13,26 +14,29 @@ import (
 	"example.com/redislock/internal/sim"
 )
 
-// RunLoad runs the load cases at full size, in virtual time. [Run] uses a smaller size, so that a
-// chapter's tests stay quick.
+// RunLoad runs the load cases at full size, in virtual time. [Run] uses a smaller size, and
+// leaves out the table of outages, so that a chapter's tests stay quick.
 func RunLoad(t *testing.T, ch locks.Chapter) {
 	t.Helper()
 	if sim.RaceDetector {
 		t.Skip("too slow with the race detector; TestContract runs a smaller size")
 	}
-	runInProcess(t, ch, loadCases(fullLoad))
+	cases := slices.Concat(loadCases(fullLoad), deadShardCases(fullLoad.outage), outageLoadCases())
+	runInProcess(t, ch, cases)
 }
 
-// loadSize sets how much polling the load cases simulate.
+// loadSize sets how much the load cases simulate.
 type loadSize struct {
 	waiters int
 	burst   int // the most polls within 50 ms; a small group needs more room for chance
 	minutes int // the duration of the long wait
+
+	outage time.Duration // of a shard
 }
 
 var (
-	quickLoad = loadSize{waiters: 12, burst: 11, minutes: 1}
-	fullLoad  = loadSize{waiters: 50, burst: 25, minutes: 5}
+	quickLoad = loadSize{waiters: 12, burst: 11, minutes: 1, outage: 5 * time.Second}
+	fullLoad  = loadSize{waiters: 50, burst: 25, minutes: 5, outage: 30 * time.Second}
 )
 
 // loadCases cover how many commands waiters send to Redis.

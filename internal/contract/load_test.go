@@ -11,7 +11,9 @@ import (
 
 func TestMain(m *testing.M) { testenv.Main(m) }
 
-// The chapters run the suite's load cases at a reduced size. This test runs them in full.
+// The chapters run the suite's load cases at a reduced size. This test runs them in full, and
+// counts what calls cost in each kind of outage.
+// Covers C13 in docs/faults.md.
 func TestContractUnderLoad(t *testing.T) {
 	for _, ch := range locks.Packages {
 		t.Run(path.Base(ch.Dir), func(t *testing.T) { contract.RunLoad(t, ch) })

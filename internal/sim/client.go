@@ -42,7 +42,8 @@ type Client struct {
 }
 
 // AddClient adds a client that is connected to n. Its go-redis client has the default timeouts and
-// retries, with a fixed backoff of 100 ms; opts can change them.
+// retries, with a fixed backoff of 100 ms; opts can change them. A client that may have to wait
+// for a pooled connection must set PoolSize, to at most 20; see [FlushPools].
 func (w *World) AddClient(name string, n *Node, opts ...func(*redis.Options)) *Client {
 	c := &Client{world: w, name: name, conns: map[*conn]bool{}}
 	w.mu.Lock()
@@ -60,7 +61,6 @@ func (c *Client) Connect(n *Node, opts ...func(*redis.Options)) redis.UniversalC
 		Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return c.dial(ctx, n)
 		},
-		PoolSize:        defaultPoolSize,
 		MinRetryBackoff: retryBackoff,
 		MaxRetryBackoff: retryBackoff,
 
@@ -79,7 +79,9 @@ func (c *Client) Connect(n *Node, opts ...func(*redis.Options)) redis.UniversalC
 	if c.world.gate != nil {
 		options.PoolSize = explorationPoolSize
 	}
-	if options.PoolSize < defaultPoolSize {
+	if options.PoolSize == 0 {
+		options.PoolSize = defaultPoolSize
+	} else if options.PoolSize <= defaultPoolSize {
 		c.world.smallPool = true
 		FlushPools()
 	}

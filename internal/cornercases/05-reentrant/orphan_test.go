@@ -51,6 +51,21 @@ func TestOuterUnlockRemovesDelayedAcquire(t *testing.T) {
 	})
 }
 
+// The outer Unlock also removes the token of an inner acquire whose rollback is still being retried.
+func TestOuterUnlockDoesNotWaitForARollback(t *testing.T) {
+	withOuterLock(t, func(f *fixture) {
+		f.client.LoseReply(resp.Acquires, always)
+		heal := failReleases(f.client.LoseRequest)
+		_, err := f.locker.TryLock(f.ownerCtx, "order:1", ttl)
+		require.Error(f, err)
+		f.AdvanceTo(5 * time.Second)
+		require.Equal(f, 2, f.depth())
+		heal()
+		require.NoError(f, f.outer.Unlock(ctx))
+		require.Empty(f, f.node.Value(redisKey))
+	})
+}
+
 // The owner remembers a failed acquire beyond its next Unlock, because the command may arrive later
 // still.
 func TestFailedAcquireIsRememberedAcrossUnlocks(t *testing.T) {
