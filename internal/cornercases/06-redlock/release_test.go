@@ -46,6 +46,29 @@ func TestReleaseAfterASlowAcquireGetsItsFullTime(t *testing.T) {
 	})
 }
 
+// A process that shuts down during an acquire leaves no key, if it calls WaitForReleases.
+// Covers A2 in docs/faults.md.
+func TestShutdownDuringAnAcquire(t *testing.T) {
+	withNodes(t, 3, func(f *fixture) {
+		client := f.newClient("A")
+		for _, link := range client.links {
+			link.Redis().AddHook(delayScript("acquire", 40*time.Millisecond))
+		}
+		cancelled, cancel := context.WithCancel(ctx)
+		time.AfterFunc(time.Millisecond, cancel)
+		_, err := client.TryLock(cancelled, "order:1", ttl)
+		require.ErrorIs(f, err, context.Canceled)
+
+		require.NoError(f, client.WaitForReleases(ctx))
+		for _, link := range client.links {
+			require.NoError(f, link.Redis().Close())
+		}
+		f.AdvanceTo(time.Second)
+		require.Len(f, commandTimes(f.History(), "N1", "acquire"), 1)
+		f.requireNoKeys()
+	})
+}
+
 // A deferred call may run after New has failed.
 func TestWaitForReleasesOnANilLocker(t *testing.T) {
 	var locker *redlock.Locker
