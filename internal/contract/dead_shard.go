@@ -57,7 +57,8 @@ func deadShardCases(outage time.Duration) []testCase {
 }
 
 // assertSparesHealthyShards calls acquire for the dead shard at the given rate per second.
-// Meanwhile it holds five locks on the healthy shards, and acquires ten more each second.
+// Meanwhile it holds five locks on the healthy shards, and acquires ten more each second, with a
+// deadline of one second.
 func assertSparesHealthyShards(
 	t *fixture, rate int, outage time.Duration, acquire func(a *client, name string),
 ) {
@@ -74,7 +75,9 @@ func assertSparesHealthyShards(
 		callAtRate(rate, outage, func(i int) { acquire(a, fmt.Sprint(deadShard, i)) })
 	})
 	callAtRate(10, outage, func(i int) {
-		assert.NoError(t, a.mustAcquire(fmt.Sprint("order:", i)).Unlock(ctx))
+		lock, err := a.TryLock(t.timeout(time.Second), fmt.Sprint("order:", i), ttl)
+		require.NoError(t, err)
+		assert.NoError(t, lock.Unlock(ctx))
 	})
 	wg.Wait()
 }
