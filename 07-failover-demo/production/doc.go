@@ -62,10 +62,10 @@
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
 //     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback
 //     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
-//   - Retries in the background take turns, so under load some expire unsent and their keys stay.
-//   - Behind a proxy, calls for a dead shard occupy the pool that the other shards need.
 //   - A release that times out is retried in the background for about 20 s, while the process runs.
 //     A repeated Unlock waits for the retry in progress, and can time out behind it.
+//   - Those retries take turns, so in an outage some are never sent, and their keys stay.
+//   - Behind a proxy, calls for a dead shard occupy the pool that the other shards need.
 //   - Each connection that has gone silent costs one timeout, so many of them fail a call or lose
 //     the lock.
 //   - A release that is resent, and no longer finds its token, cannot tell whether the lock had

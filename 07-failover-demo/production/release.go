@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxRetryTimeout is the longest that a release in the background waits for one reply.
+// maxRetryTimeout is the longest that releaseInBackground waits for one attempt.
 const maxRetryTimeout = 8 * time.Second
 
 // release deletes the key if it still holds the token. If it has not succeeded when ctx is done, it
