@@ -157,14 +157,11 @@ func (w *waiter) leaveQueue(ctx context.Context, grace time.Duration) {
 }
 
 // dequeueAndRelease removes the waiter's entry, and the key if the last attempt has created it.
-// It is retried like any other rollback.
+// Its retries do not take turns like a rollback's: the entry blocks others now, and expires soon.
 func (w *waiter) dequeueAndRelease(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlockTimeout)
+	defer cancel()
 	l := w.last.lease
 	req := newRequest(l.rdb, queuedReleaseScript, queueKeys(l.key), l.token, w.id)
-	attempt := func(ctx context.Context) error {
-		defer req.inFlight.Wait() // an abandoned send keeps its connection, and so its turn
-		_, err := req.doWithResend(ctx)
-		return err
-	}
-	l.rollbacks.run(ctx, w.last.req.sentAt, l.opts.newRetryPolicy(), attempt)
+	_, _ = req.doWithRetry(ctx, l.opts.newRetryPolicy()) // best effort: the entry expires anyway
 }

@@ -46,7 +46,7 @@ var outages = []outage{
 	{
 		name:    "proxy_error",
 		start:   func(t *fixture, _ *meter) { t.server.FailCommands(replyNoUpstream) },
-		tryLock: byLock{9, 9, 9, 9}, lock: byLock{43, 44, 54, 85}, unlock: 19, renewals: 21,
+		tryLock: byLock{9, 9, 9, 9}, lock: byLock{43, 44, 66, 85}, unlock: 19, renewals: 21,
 		conns: 1,
 	},
 	{
@@ -58,7 +58,7 @@ var outages = []outage{
 	{
 		name:    "connections_closed_at_each_command",
 		start:   func(_ *fixture, m *meter) { m.LoseRequest(resp.Any, math.MaxInt) },
-		tryLock: byLock{78, 66, 66, 37}, lock: byLock{168, 176, 216, 340}, unlock: 73, renewals: 80,
+		tryLock: byLock{78, 66, 66, 37}, lock: byLock{168, 176, 260, 340}, unlock: 73, renewals: 80,
 		conns: onePerCommand,
 	},
 	{

@@ -8,10 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
 	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/sim"
 )
 
 // An inner acquire with an unknown outcome is rolled back without affecting the outer lock.
@@ -51,16 +53,19 @@ func TestOuterUnlockRemovesDelayedAcquire(t *testing.T) {
 	})
 }
 
-// The outer Unlock also removes the token of an inner acquire whose rollback is still being retried.
+// The outer Unlock removes the token of a failed inner acquire, even before its rollback is sent.
 func TestOuterUnlockDoesNotWaitForARollback(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		f.client.LoseReply(resp.Acquires, always)
-		heal := failReleases(f.client.LoseRequest)
+		slowReply := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+			if resp.Acquires(sim.Args(cmd)) {
+				defer time.Sleep(3 * time.Second) // the rollback waits for this
+			}
+			return next(ctx, cmd)
+		}
+		f.client.Redis().AddHook(sim.HookFunc(slowReply))
 		_, err := f.locker.TryLock(f.ownerCtx, "order:1", ttl)
 		require.Error(f, err)
-		f.AdvanceTo(5 * time.Second)
 		require.Equal(f, 2, f.depth())
-		heal()
 		require.NoError(f, f.outer.Unlock(ctx))
 		require.Empty(f, f.node.Value(redisKey))
 	})

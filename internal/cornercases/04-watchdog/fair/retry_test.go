@@ -2,6 +2,7 @@ package fair_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -29,6 +30,30 @@ func TestWokenWaiterRetriesQuickly(t *testing.T) {
 		require.NoError(w, err)
 		assert.LessOrEqual(w, w.Now(), 1010*time.Millisecond)
 		require.NoError(w, lock.Unlock(ctx))
+	})
+}
+
+// An entry blocks a free lock now and expires soon, so its removal neither waits for the turn of
+// the background retries, nor keeps that turn from a release.
+func TestLeavingTheQueueIsRetriedOutOfTurn(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		node.Set(redisKey, "another client", time.Hour)
+		a := w.AddClient("A", node)
+		locker := fair.New(a.Redis())
+		a.LoseRequest(func(args []string) bool { return slices.Contains(args, "lock:dead") }, always)
+		_, err := locker.TryLock(ctx, "dead", ttl) // its rollback takes the turn
+		require.Error(w, err)
+
+		const oneAttempt = 4 // with its resends
+		a.LoseRequest(func(args []string) bool {
+			return resp.Releases(args) && slices.Contains(args, redisKey)
+		}, oneAttempt)
+		waitCtx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		_, err = locker.Lock(waitCtx, "order:1", ttl)
+		require.ErrorIs(w, err, fair.ErrNotAcquired)
+		require.Zero(w, a.Redis().ZCard(ctx, queueKey).Val())
 	})
 }
 
