@@ -58,7 +58,7 @@ func deadShardCases(outage time.Duration) []testCase {
 
 // assertSparesHealthyShards calls acquire for the dead shard at the given rate per second.
 // Meanwhile it holds five locks on the healthy shards, and acquires ten more each second, with a
-// deadline of one second.
+// deadline of 700 ms.
 func assertSparesHealthyShards(
 	t *fixture, rate int, outage time.Duration, acquire func(a *client, name string),
 ) {
@@ -75,7 +75,7 @@ func assertSparesHealthyShards(
 		callAtRate(rate, outage, func(i int) { acquire(a, fmt.Sprint(deadShard, i)) })
 	})
 	callAtRate(10, outage, func(i int) {
-		lock, err := a.TryLock(t.timeout(time.Second), fmt.Sprint("order:", i), ttl)
+		lock, err := a.TryLock(t.timeout(700*time.Millisecond), fmt.Sprint("order:", i), ttl)
 		require.NoError(t, err)
 		assert.NoError(t, lock.Unlock(ctx))
 	})

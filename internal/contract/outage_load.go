@@ -34,8 +34,8 @@ type outage struct {
 	conns int // the connections that go-redis opens, or tries to
 }
 
-// byLock holds a limit for lock 03, for locks 04 and 05, for the fair lock, and for 06 and 07.
-type byLock [4]int
+// byLock holds a limit for each kind of lock. Locks 04 and 05 share one, and so do 06 and 07.
+type byLock struct{ lock03, watchdog, fair, quorum int }
 
 // onePerCommand is the value of outage.conns if each failure closes its connection.
 const onePerCommand = -1
@@ -46,57 +46,64 @@ var outages = []outage{
 	{
 		name:    "proxy_error",
 		start:   func(t *fixture, _ *meter) { t.server.FailCommands(replyNoUpstream) },
-		tryLock: byLock{9, 9, 9, 9}, lock: byLock{43, 44, 66, 85}, unlock: 19, renewals: 21,
-		conns: 1,
+		tryLock: byLock{lock03: 9, watchdog: 9, fair: 9, quorum: 9},
+		lock:    byLock{lock03: 43, watchdog: 44, fair: 66, quorum: 85},
+		unlock:  19, renewals: 21, conns: 1,
 	},
 	{
 		name:    "connections_closed_at_once",
 		start:   func(_ *fixture, m *meter) { m.closeConnsAtOnce() },
-		tryLock: byLock{17, 14, 14, 14}, lock: byLock{38, 67, 79, 67}, unlock: 12, renewals: 27,
-		conns: onePerCommand,
+		tryLock: byLock{lock03: 17, watchdog: 14, fair: 14, quorum: 14},
+		lock:    byLock{lock03: 38, watchdog: 67, fair: 79, quorum: 67},
+		unlock:  12, renewals: 27, conns: onePerCommand,
 	},
 	{
 		name:    "connections_closed_at_each_command",
 		start:   func(_ *fixture, m *meter) { m.LoseRequest(resp.Any, math.MaxInt) },
-		tryLock: byLock{78, 66, 66, 37}, lock: byLock{168, 176, 260, 340}, unlock: 73, renewals: 80,
-		conns: onePerCommand,
+		tryLock: byLock{lock03: 78, watchdog: 66, fair: 66, quorum: 37},
+		lock:    byLock{lock03: 168, watchdog: 176, fair: 260, quorum: 340},
+		unlock:  73, renewals: 80, conns: onePerCommand,
 	},
 	{
 		name:    "connections_refused",
 		start:   func(_ *fixture, m *meter) { m.Partition() },
-		tryLock: byLock{13, 11, 11, 5}, lock: byLock{26, 23, 30, 23}, unlock: 17, renewals: 21,
-		conns: 15,
+		tryLock: byLock{lock03: 13, watchdog: 11, fair: 11, quorum: 5},
+		lock:    byLock{lock03: 26, watchdog: 23, fair: 30, quorum: 23},
+		unlock:  17, renewals: 21, conns: 15,
 	},
 	{
 		name:    "loading",
 		start:   func(t *fixture, _ *meter) { t.server.FailCommands(replyLoading) },
-		tryLock: byLock{12, 9, 9, 1}, lock: byLock{25, 21, 21, 22}, unlock: 19, renewals: 21,
-		conns: 1,
+		tryLock: byLock{lock03: 12, watchdog: 9, fair: 9, quorum: 1},
+		lock:    byLock{lock03: 25, watchdog: 21, fair: 21, quorum: 22},
+		unlock:  19, renewals: 21, conns: 1,
 	},
 	{
 		name:    "readonly",
 		start:   func(t *fixture, _ *meter) { t.server.FailCommands(replyReadOnly) },
-		tryLock: byLock{12, 9, 9, 1}, lock: byLock{25, 21, 21, 22}, unlock: 19, renewals: 21,
-		conns: onePerCommand,
+		tryLock: byLock{lock03: 12, watchdog: 9, fair: 9, quorum: 1},
+		lock:    byLock{lock03: 25, watchdog: 21, fair: 21, quorum: 22},
+		unlock:  19, renewals: 21, conns: onePerCommand,
 	},
 	{
 		name:    "silence",
 		start:   func(t *fixture, _ *meter) { t.server.Hang() },
-		tryLock: byLock{3, 3, 3, 3}, lock: byLock{3, 19, 21, 19}, unlock: 2, renewals: 10,
-		conns: 5,
+		tryLock: byLock{lock03: 3, watchdog: 3, fair: 3, quorum: 3},
+		lock:    byLock{lock03: 3, watchdog: 19, fair: 21, quorum: 19},
+		unlock:  2, renewals: 10, conns: 5,
 	},
 }
 
 func (b byLock) of(ch locks.Chapter) int {
 	switch {
 	case usesQuorum(ch):
-		return b[3]
+		return b.quorum
 	case usesQueue(ch):
-		return b[2]
+		return b.fair
 	case ch.Number() >= "04":
-		return b[1]
+		return b.watchdog
 	default:
-		return b[0]
+		return b.lock03
 	}
 }
 
