@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -65,6 +66,33 @@ func TestOuterUnlockDoesNotWaitForARollback(t *testing.T) {
 		f.client.Redis().AddHook(sim.HookFunc(slowReply))
 		_, err := f.locker.TryLock(f.ownerCtx, "order:1", ttl)
 		require.Error(f, err)
+		require.Equal(f, 2, f.depth())
+		require.NoError(f, f.outer.Unlock(ctx))
+		require.Empty(f, f.node.Value(redisKey))
+	})
+}
+
+// The owner remembers only 100 orphans. One whose rollback keeps failing outlasts those that came
+// and went meanwhile.
+func TestOrphanIsRememberedWhenItsRollbackEnds(t *testing.T) {
+	withOuterLock(t, func(f *fixture) {
+		failToAcquire := func(name string) {
+			cancelled, cancel := context.WithCancel(f.ownerCtx)
+			late := f.client.DeliverLate(resp.Acquires)
+			f.client.Do(func() { _, _ = f.locker.TryLock(cancelled, name, ttl) })
+			cancel()
+			f.AdvanceTo(f.Now() + 10*time.Millisecond)
+			late.Deliver()
+			f.AdvanceTo(f.Now() + 50*time.Millisecond)
+		}
+		f.client.LoseRequest(func(args []string) bool {
+			return resp.Releases(args) && slices.Contains(args, redisKey) && f.Now() < 25*time.Second
+		}, always)
+		failToAcquire("order:1")
+		for range 100 {
+			failToAcquire("order:2")
+		}
+		f.AdvanceTo(25 * time.Second)
 		require.Equal(f, 2, f.depth())
 		require.NoError(f, f.outer.Unlock(ctx))
 		require.Empty(f, f.node.Value(redisKey))
