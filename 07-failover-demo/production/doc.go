@@ -54,7 +54,7 @@
 //     those nodes for as long as it holds the lock.
 //   - After a split vote, an attempt gives the remaining nodes 500 ms to reply. A slower node
 //     cannot outvote a leftover key, which then blocks the lock until it expires. With a request
-//     timeout below the default, a faster one may not either. See splitvote.go for the rules.
+//     timeout below the default, even a faster node can fail to. splitvote.go has the rules.
 //   - If it may wait for over two seconds, Lock retries a split vote with a competing attempt
 //     sooner. Other calls cannot, so one slow node slows down a lock for which they compete.
 //   - While a node hangs, each acquisition leaves goroutines waiting for it for several seconds.

@@ -40,12 +40,13 @@ func deadShardCases(outage time.Duration) []testCase {
 		},
 		{
 			name: "C13_lock_on_a_dead_shard_spares_the_others",
-			description: "The same holds for five Lock calls a second. They have no deadline, and " +
-				"end when WithPatience is used up.",
+			description: "Five Lock calls a second go to a dead shard, and WithPatience ends " +
+				"them. On the other shards, acquires succeed and no lock is lost.",
 			since: "03",
 			only:  virtualTime,
 			run: func(t *fixture) {
 				assertSparesHealthyShards(t, 5, outage, func(a *client, name string) {
+					// A call that outlasts WithPatience is cancelled, which fails the assertion.
 					ctx, cancel := context.WithCancel(ctx)
 					defer time.AfterFunc(8*time.Second, cancel).Stop()
 					_, err := a.locker.Lock(ctx, name, ttl)

@@ -21,7 +21,7 @@ import (
 //
 // The limits are means over meteredCalls calls that start within a second on one Locker, and
 // include the retries in the background. Each is a little above what the locks send, so that a
-// change to the retries has to change this table.
+// change that sends more fails.
 type outage struct {
 	name  string
 	start func(t *fixture, m *meter)

@@ -33,8 +33,8 @@ func TestWokenWaiterRetriesQuickly(t *testing.T) {
 	})
 }
 
-// An entry blocks a free lock now and expires soon, so its removal neither waits for the turn of
-// the background retries, nor keeps that turn from a release.
+// An entry blocks a free lock now and expires soon, so its removal does not wait for the turn of
+// the background retries.
 func TestLeavingTheQueueIsRetriedOutOfTurn(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		node := w.AddNode("Redis")
