@@ -68,8 +68,10 @@ func TestRenewalNeedsASpareConnection(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint("PoolSize=", tt.poolSize), func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
-				setPoolSize := func(o *redis.Options) { o.PoolSize = tt.poolSize }
-				a := w.AddClient("A", w.AddNode("Redis"), setPoolSize)
+				a := w.AddClient("A", w.AddNode("Redis"), func(o *redis.Options) {
+					o.PoolSize = tt.poolSize
+					o.ReadTimeout = 5 * time.Second // the default since v9.22
+				})
 				lock, err := watchdog.New(a.Redis()).TryLock(ctx, "order:1", 6*time.Second)
 				require.NoError(w, err)
 				a.DeliverLate(resp.Extends) // never delivered

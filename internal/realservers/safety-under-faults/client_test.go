@@ -3,7 +3,6 @@ package safety_test
 import (
 	"context"
 	"net"
-	"reflect"
 	"testing"
 	"time"
 
@@ -39,19 +38,14 @@ func (topo *topology) newLocker(t *testing.T, spec clientSpec, opts locks.Option
 		rdb := topo.newClient(s.Addr(), spec)
 		t.Cleanup(func() { _ = rdb.Close() })
 		if topo.autoPipelining && spec.settings == recommended {
-			nodes = append(nodes, autoPipeline(t, rdb))
+			pipeliner, err := redistest.AutoPipeline(rdb)
+			require.NoError(t, err)
+			nodes = append(nodes, pipeliner)
 		} else {
 			nodes = append(nodes, rdb)
 		}
 	}
 	return spec.chapter.New(opts, nodes...)
-}
-
-// autoPipeline calls rdb.AutoPipeline by reflection, so that this compiles with go-redis v9.19.
-func autoPipeline(t *testing.T, rdb redis.UniversalClient) redis.UniversalClient {
-	results := reflect.ValueOf(rdb).MethodByName("AutoPipeline").Call(nil)
-	require.Nil(t, results[1].Interface())
-	return results[0].Interface().(redis.UniversalClient)
 }
 
 func (topo *topology) newClient(addr string, spec clientSpec) redis.UniversalClient {

@@ -1,12 +1,10 @@
 package safety_test
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 
 	"example.com/redislock/docs/production"
@@ -74,7 +72,7 @@ func standalone(t *testing.T, config redistest.Config) *topology {
 }
 
 func autoPipelined(t *testing.T, config redistest.Config) *topology {
-	if _, ok := reflect.TypeFor[*redis.Client]().MethodByName("AutoPipeline"); !ok {
+	if !redistest.HasAutoPipeline() {
 		t.Skip("this version of go-redis has no auto-pipelining")
 	}
 	topo := standalone(t, config)
