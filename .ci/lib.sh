@@ -4,10 +4,8 @@
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
-# Results are kept in files, because steps also run in a background shell.
-passed_steps=$scratch/passed
-failed_steps=$scratch/failed
-touch "$passed_steps" "$failed_steps"
+passed_steps=()
+failed_steps=()
 
 # Every process that this run starts inherits this open file, even if it becomes a daemon. A variable
 # would not do as a marker, because Redis overwrites its environment with its process title.
@@ -25,20 +23,23 @@ step() {
   status=$?
   set -e
   if [ "$status" -eq 0 ]; then
-    echo "$title" >>"$passed_steps"
+    passed_steps+=("$title")
     echo "-- passed in $((SECONDS - start)) s"
   else
-    echo "$title" >>"$failed_steps"
+    failed_steps+=("$title")
     echo "-- FAILED in $((SECONDS - start)) s: $title (exit status $status)"
   fi
 }
 
 # print_summary fails if any step has failed.
 print_summary() {
+  local title
   echo
-  sed 's/^/FAILED: /' "$failed_steps"
-  printf '%d passed, %d failed\n' "$(wc -l <"$passed_steps")" "$(wc -l <"$failed_steps")"
-  [ ! -s "$failed_steps" ]
+  for title in "${failed_steps[@]}"; do
+    echo "FAILED: $title"
+  done
+  echo "${#passed_steps[@]} passed, ${#failed_steps[@]} failed"
+  [ "${#failed_steps[@]}" -eq 0 ]
 }
 
 # have PROGRAM... succeeds if any of the programs is installed.
@@ -90,6 +91,8 @@ with_server() {
     mkdir "$bin"
     ln -s "$prefix"/bin/{redis,valkey}-* "$bin" # keep the package's dependencies off the PATH
     PATH=$bin:$PATH
+  else
+    echo "$package could not be installed from conda-forge; using the system's Redis"
   fi
   redis-server --version
   "$@"

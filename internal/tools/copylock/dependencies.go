@@ -15,7 +15,7 @@ import (
 // minGo is the oldest Go that go-redis supports. Copied code must compile with it.
 const minGo = "1.24"
 
-// dependency is a module that copied code imports. The nightly CI run tests both versions.
+// dependency is a module that copied code imports. `.ci/run lift` tests both versions.
 type dependency struct {
 	path    string
 	minimum string // an older requirement is upgraded to this
