@@ -110,13 +110,9 @@ func mutate(r *repo.Repo, args []string) error {
 }
 
 func checkMutations(r *repo.Repo, chapters ...repo.Chapter) error {
-	scope := mutation.AllTests
-	if os.Getenv("REDISLOCK_LISTED_ONLY") != "" {
-		scope = mutation.RequiredTests
-	}
 	var errs []error
 	for _, ch := range chapters {
-		errs = append(errs, mutation.Check(r, ch, scope, os.Stdout))
+		errs = append(errs, mutation.Check(r, ch, os.Stdout))
 	}
 	return errors.Join(errs...)
 }

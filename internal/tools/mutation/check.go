@@ -14,37 +14,15 @@ import (
 	"example.com/redislock/internal/tools/textdiff"
 )
 
-// Scope says which of a chapter's tests run with each mutation.
-type Scope int
-
-const (
-	// AllTests also verifies that exactly the listed tests fail. That reveals a test that no
-	// longer notices a bug, even if another test still does.
-	AllTests Scope = iota
-	// RequiredTests runs only the tests in Mutation.Fails, which is quicker.
-	RequiredTests
-)
-
-// tests names the tests to run with the given mutations. None means all.
-func (s Scope) tests(mutations ...Mutation) []string {
-	if s == AllTests {
-		return nil
-	}
-	var tests []string
-	for _, m := range mutations {
-		tests = append(tests, m.Fails...)
-	}
-	return tests
-}
-
-// Check verifies that the chapter's tests pass without a mutation, and fail as listed with each.
-// It prints the effect of each mutation.
-func Check(r *repo.Repo, ch repo.Chapter, scope Scope, out io.Writer) error {
+// Check verifies that the chapter's tests pass without a mutation, and that exactly the listed ones
+// fail with each. That reveals a test that no longer notices a bug, even if another test still
+// does. It prints the effect of each mutation.
+func Check(r *repo.Repo, ch repo.Chapter, out io.Writer) error {
 	mutations, err := List(r, ch)
 	if err != nil {
 		return err
 	}
-	baseline, err := testWith(r, ch, ch.Code, scope.tests(mutations...))
+	baseline, err := testWith(r, ch, ch.Code, allTests(ch))
 	if err != nil {
 		return err
 	}
@@ -55,7 +33,7 @@ func Check(r *repo.Repo, ch repo.Chapter, scope Scope, out io.Writer) error {
 	var errs []error
 	for i, m := range mutations {
 		title := fmt.Sprintf("chapter %s, mutation %d (%s)", ch.Number, i+1, m.Decl)
-		if err := m.check(r, ch, scope); err != nil {
+		if err := m.check(r, ch); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", title, err))
 			continue
 		}
@@ -68,20 +46,17 @@ func Check(r *repo.Repo, ch repo.Chapter, scope Scope, out io.Writer) error {
 	return errors.Join(errs...)
 }
 
-func (m Mutation) check(r *repo.Repo, ch repo.Chapter, scope Scope) error {
+func (m Mutation) check(r *repo.Repo, ch repo.Chapter) error {
 	mutant, err := m.Apply(ch.Code)
 	if err != nil {
 		return err
 	}
-	result, err := testWith(r, ch, mutant.Code, scope.tests(m))
+	result, err := testWith(r, ch, mutant.Code, allTests(ch))
 	if err != nil {
 		return err
 	}
 	if err := requireFailures(result, m.Fails); err != nil {
 		return err
-	}
-	if scope == RequiredTests {
-		return nil
 	}
 	others := otherFailures(result, m.Fails)
 	if !slices.Equal(others, slices.Sorted(slices.Values(m.Also))) {
@@ -111,7 +86,7 @@ func Show(r *repo.Repo, ch repo.Chapter, n int, out io.Writer, pen term.Pen) err
 	fmt.Fprintln(out, pen.Bold(m.Decl+" in "+ch.CodeDir+"/"+mutant.File))
 	textdiff.Render(out, mutant.Diff, pen)
 
-	result, err := testWith(r, ch, mutant.Code, m.Fails[:1])
+	result, err := testWith(r, ch, mutant.Code, oneTest(r, ch, m.Fails[0]))
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func TestCheckAndShow(t *testing.T) {
 	var out strings.Builder
 	ch := r.Chapters[0]
 
-	err := Check(r, ch, RequiredTests, &out)
+	err := Check(r, ch, &out)
 	assert.Equal(t, "chapter 01, mutation 1 (Two)\n  Two is wrong.\n  Caught by TestTwo.\n\n"+
 		"To see a mutation's diff and its failing test: make mutate CH=01 N=1\n", out.String())
 	assert.ErrorContains(t, err, "mutation 2 (Two): not caught")
@@ -71,7 +71,7 @@ func TestCheckAndShow(t *testing.T) {
 	assert.ErrorContains(t, Show(r, ch, 6, &out, term.NoColour), "has mutations 1 to 5")
 
 	ch.Code["lock.go"] = strings.Replace(ch.Code["lock.go"], "return 2", "return 22", 1)
-	assert.ErrorContains(t, Check(r, ch, RequiredTests, &out), "fails even without a mutation")
+	assert.ErrorContains(t, Check(r, ch, &out), "fails even without a mutation")
 }
 
 func TestAllTestsMustFailExactlyAsListed(t *testing.T) {
@@ -87,10 +87,7 @@ func TestEven(t *testing.T) { t.Run("two", func(t *testing.T) { if Two()%2 != 0 
 			breaksBoth + "\n" +
 			breaksBoth + "also TestEven TestOne\n",
 	})
-	ch := r.Chapters[0]
-	assert.NoError(t, Check(r, ch, RequiredTests, io.Discard))
-
-	err := Check(r, ch, AllTests, io.Discard)
+	err := Check(r, r.Chapters[0], io.Discard)
 	require.Error(t, err)
 	assert.NotContains(t, err.Error(), "mutation 1")
 	assert.ErrorContains(t, err, "mutation 2 (Two): the other tests that fail have changed")
@@ -99,7 +96,7 @@ func TestEven(t *testing.T) { t.Run("two", func(t *testing.T) { if Two()%2 != 0 
 
 func TestGoCommandErrorIsNotATestFailure(t *testing.T) {
 	r := repotest.New(t, gosource.Files{"go.mod": "module x\n\nno such directive\n"})
-	_, err := testWith(r, r.Chapters[0], r.Chapters[0].Code, nil)
+	_, err := testWith(r, r.Chapters[0], r.Chapters[0].Code, allTests(r.Chapters[0]))
 	assert.ErrorContains(t, err, "go test did not start:\ngo: errors parsing go.mod")
 }
 
@@ -109,13 +106,11 @@ func TestOnlyTheNeededTestsAreCompiled(t *testing.T) {
 		"01-one/production/lock_test.go":     "package one_test\nfunc TestUnlock() {}\n",
 		"01-one/production/contract_test.go": "package one_test\nfunc TestContract() {}\n",
 	})
-	compiled := func(tests ...string) []string {
-		args := selectTests(r, r.Chapters[0], tests)
+	compiled := func(test string) []string {
+		args := oneTest(r, r.Chapters[0], test)
 		return args[:len(args)-1] // without -run
 	}
 	assert.Equal(t, []string{"./01-one/production/lock_test.go"}, compiled("TestUnlock"))
-	assert.Equal(t, []string{"./01-one/production"}, compiled("TestContract/R4", "TestUnlock"))
-	both := []string{"./01-one/production", "./01-one"}
-	assert.Equal(t, both, compiled("TestUnlock", "TestLateDel"))
-	assert.Equal(t, both, compiled())
+	assert.Equal(t, []string{"./01-one/production"}, compiled("TestContract/R4"))
+	assert.Equal(t, []string{"./01-one/production", "./01-one"}, compiled("TestLateDel"))
 }

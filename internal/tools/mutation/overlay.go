@@ -13,10 +13,10 @@ import (
 	"example.com/redislock/internal/tools/repo"
 )
 
-// testWith runs the named tests, or all if there are none, as if the chapter's package consisted of
-// code.
+// testWith runs go test with the arguments that select tests, as if the chapter's package consisted
+// of code.
 func testWith(
-	r *repo.Repo, ch repo.Chapter, code gosource.Files, tests []string,
+	r *repo.Repo, ch repo.Chapter, code gosource.Files, selection []string,
 ) (gotest.Result, error) {
 	dir, err := os.MkdirTemp("", "redislock-overlay-")
 	if err != nil {
@@ -31,7 +31,7 @@ func testWith(
 	// -short skips the comparison with recorded timelines, which fails for harmless changes too.
 	erase := term.Progress("compiling and running the tests ...")
 	args := []string{"-overlay", overlay, "-vet=off", "-short", "-timeout=3m"}
-	result, err := gotest.Run(r, repo.CleanEnv(), append(args, selectTests(r, ch, tests)...)...)
+	result, err := gotest.Run(r, repo.CleanEnv(), append(args, selection...)...)
 	erase()
 	if err != nil {
 		return gotest.Result{}, err
@@ -46,27 +46,26 @@ func testWith(
 	return result, nil
 }
 
-// selectTests returns the arguments with which go test runs the named tests, or all. Compiling is
-// the slow part, so it selects no more code than those tests need.
-func selectTests(r *repo.Repo, ch repo.Chapter, tests []string) []string {
+// allTests selects the tests of the lock and the chapter's scenarios. It leaves out the examples,
+// in which a mutated lock can panic and end the run.
+func allTests(ch repo.Chapter) []string {
+	return []string{"./" + ch.CodeDir, "./" + ch.Dir, "-run=^Test"}
+}
+
+// oneTest selects a test. Compiling is the slow part, so it selects no more code than that needs.
+func oneTest(r *repo.Repo, ch repo.Chapter, test string) []string {
 	lockPackage, scenarioPackage := "./"+ch.CodeDir, "./"+ch.Dir
-	if len(tests) == 0 {
-		// Leave out the examples, in which a mutated lock can panic and end the run.
-		return []string{lockPackage, scenarioPackage, "-run=^Test"}
-	}
-	run := gotest.RunFlag(tests...)
+	run := gotest.RunFlag(test)
 	files, _ := gosource.ReadTests(r.Path(ch.CodeDir)) // go test reports the error
-	target := lockPackage + "/" + standaloneTests
-	for _, test := range tests {
-		decl, err := files.Find(topLevel(test))
-		if err != nil {
-			return []string{lockPackage, scenarioPackage, run}
-		}
-		if decl.File != standaloneTests {
-			target = lockPackage
-		}
+	decl, err := files.Find(topLevel(test))
+	switch {
+	case err != nil:
+		return []string{lockPackage, scenarioPackage, run}
+	case decl.File == standaloneTests:
+		return []string{lockPackage + "/" + standaloneTests, run}
+	default:
+		return []string{lockPackage, run}
 	}
-	return []string{target, run}
 }
 
 // standaloneTests compiles without the package's other tests, because people copy it.
