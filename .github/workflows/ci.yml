@@ -1,4 +1,4 @@
-# Checks each push and pull request. The jobs are parts of .ci/run; "long" runs only nightly.
+# Checks each push and pull request. Together, the jobs run all parts of .ci/run.
 name: ci
 on:
   push:
@@ -14,20 +14,21 @@ concurrency:
 
 jobs:
   test:
-    runs-on: ubuntu-latest
-    timeout-minutes: 20
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        parts: [lint, test, pages breaks, changes, race, lift, benchmarks goredis]
+        parts: [lint, test, pages breaks, changes, race, long, lift, benchmarks goredis]
     env:
-      SINCE: ${{ github.event.pull_request.base.sha }}
+      REDISLOCK_REQUIRE_HISTORY: 1
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
-          fetch-depth: 0 # for the released locks, and for "changes" to compare with SINCE
+          fetch-depth: 0 # the compatibility tests build the released locks from history
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
-          cache-dependency-path: '**/go.sum'
+          go-version: '1.26'
+          check-latest: true
+          cache: false # the jobs build different things, but would share one cache key
       - run: .ci/run ${{ matrix.parts }}

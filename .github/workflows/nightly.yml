@@ -1,5 +1,5 @@
-# Runs all of .ci/run at full length, with the latest Redis, Valkey and go-redis, and with the oldest
-# supported Go for the copied locks. Also checks for known vulnerabilities.
+# Runs all of .ci/run with the slow tests at full size, with the latest Redis, Valkey and go-redis,
+# and with the oldest supported Go for the copied locks. Also checks for known vulnerabilities.
 name: nightly
 on:
   schedule:
@@ -11,8 +11,8 @@ permissions:
 
 jobs:
   all:
-    runs-on: ubuntu-latest
-    timeout-minutes: 90
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -24,8 +24,9 @@ jobs:
       - run: echo "OLDEST_GO=$(command -v go)" >>"$GITHUB_ENV"
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
-          cache-dependency-path: '**/go.sum'
+          go-version: '1.26'
+          check-latest: true
+          cache: false
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none
@@ -37,12 +38,13 @@ jobs:
           GO_REDIS_NEWEST: latest
 
   vulnerabilities:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: go.mod
-          cache-dependency-path: '**/go.sum'
+          go-version: '1.26'
+          check-latest: true
+          cache: false
       - run: go tool -modfile=.ci/tools/go.mod govulncheck ./...
