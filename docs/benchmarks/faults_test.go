@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The chapters' cells in the fault table match their documentation. The slow rows are left out.
+// The chapters' outcomes in the fault table match their documentation. The slow rows are left out.
 func TestChaptersUnderFaults(t *testing.T) {
 	// The machine may be busy, so exact times are left to the tests in the simulator.
 	const promptly = "returns before the ReadTimeout"
