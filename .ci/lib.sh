@@ -82,17 +82,15 @@ apt_install() (
 )
 
 # with_server PACKAGE COMMAND... runs a command with the newest redis-server or valkey-server from
-# conda-forge. If that cannot be installed, it falls back to the system's Redis.
+# conda-forge, or with the system's Redis if micromamba is not installed.
 with_server() {
   local package=$1 prefix=$scratch/$1 bin=$scratch/$1-bin
   shift
-  if have micromamba && timeout 2m micromamba create -y -q -p "$prefix" -c conda-forge "$package"
-  then
+  if have micromamba; then
+    micromamba create -y -q -p "$prefix" -c conda-forge "$package"
     mkdir "$bin"
     ln -s "$prefix"/bin/{redis,valkey}-* "$bin" # keep the package's dependencies off the PATH
     PATH=$bin:$PATH
-  else
-    echo "$package could not be installed from conda-forge; using the system's Redis"
   fi
   redis-server --version
   "$@"
