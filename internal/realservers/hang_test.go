@@ -80,9 +80,11 @@ func testHungServer(t *testing.T, wantErr error, newContext func() context.Conte
 func TestCallsReturnWhenAClusterHangs(t *testing.T) {
 	hung, err := net.Listen("tcp", "127.0.0.1:0") // accepts connections and never replies
 	require.NoError(t, err)
-	defer func() { _ = hung.Close() }()
 	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{hung.Addr().String()}})
-	defer func() { require.NoError(t, rdb.Close()) }()
+	defer func() {
+		_ = hung.Close() // first, because in go-redis v9.19 Close waits for pending replies
+		require.NoError(t, rdb.Close())
+	}()
 	short, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	start := time.Now()
