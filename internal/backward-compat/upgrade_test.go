@@ -27,6 +27,9 @@ const withProduction = "c1459f7"
 // withLease is the first release in which lock.go has a Lease.
 const withLease = "4238838"
 
+// withSplitVote is the first release in which production locks 06 and 07 have splitvote.go.
+const withSplitVote = "870a3f2"
+
 // corrected matches beforeProduction's tests that expect a wrong result: success from a resent
 // release that no longer finds its token.
 const corrected = "^(TestUnlockSurvivesLostReply|TestReentryReleaseIsIdempotent)$"
@@ -40,7 +43,7 @@ func TestReleasedTestsPass(t *testing.T) {
 	work, err := newWorkspace(root, t.TempDir())
 	require.NoError(t, err)
 
-	for _, commit := range []string{beforeProduction, withProduction, withLease} {
+	for _, commit := range []string{beforeProduction, withProduction, withLease, withSplitVote} {
 		release := filepath.Join(work.released, commit)
 		packages, err := fs.Glob(os.DirFS(release), "0*")
 		require.NoError(t, err)
@@ -77,9 +80,11 @@ func TestReleasedExercisesAreJudged(t *testing.T) {
 	t.Run(withProduction, func(t *testing.T) {
 		judgeExercises(t, withProduction, "./internal/gen")
 	})
-	t.Run(withLease, func(t *testing.T) {
-		judgeExercises(t, withLease, "./internal/tools/maketargets")
-	})
+	for _, commit := range []string{withLease, withSplitVote} {
+		t.Run(commit, func(t *testing.T) {
+			judgeExercises(t, commit, "./internal/tools/maketargets")
+		})
+	}
 }
 
 // judgeExercises takes the package that implements the release's make exercise.
@@ -118,6 +123,7 @@ func TestLiftedCopiesUpdateCleanly(t *testing.T) {
 		updateCopies(t, beforeProduction, "release.go", "rollback.go")
 	})
 	t.Run(withLease, func(t *testing.T) { updateCopies(t, withLease) })
+	t.Run(withSplitVote, func(t *testing.T) { updateCopies(t, withSplitVote) })
 }
 
 // updateCopies takes the files that every lock has gained since the release.
@@ -144,7 +150,7 @@ func updateCopies(t *testing.T, commit string, newFiles ...string) {
 			assert.NotEqual(t, before.header, after.header, "the copy was not updated")
 			assert.Equal(t, before.packageName, after.packageName)
 			want := append(before.files, newFiles...)
-			if lock == "06" || lock == "07" {
+			if commit != withSplitVote && (lock == "06" || lock == "07") {
 				want = append(want, "splitvote.go")
 			}
 			assert.ElementsMatch(t, want, after.files, "a file was added, removed or backed up")

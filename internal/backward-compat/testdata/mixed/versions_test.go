@@ -15,6 +15,12 @@ import (
 	v5ch05 "example.com/released/4238838/05-reentrant/production"
 	v5ch06 "example.com/released/4238838/06-redlock/production"
 	v5ch07 "example.com/released/4238838/07-failover-demo/production"
+	v6ch03 "example.com/released/870a3f2/03-safe-release/production"
+	v6fair "example.com/released/870a3f2/04-watchdog/fair"
+	v6ch04 "example.com/released/870a3f2/04-watchdog/production"
+	v6ch05 "example.com/released/870a3f2/05-reentrant/production"
+	v6ch06 "example.com/released/870a3f2/06-redlock/production"
+	v6ch07 "example.com/released/870a3f2/07-failover-demo/production"
 	v1ch03 "example.com/released/9324c4e/03-safe-release"
 	v1ch04 "example.com/released/9324c4e/04-watchdog"
 	v1ch05 "example.com/released/9324c4e/05-reentrant"
@@ -81,6 +87,7 @@ var lineages = []lineage{
 			{v3, single(v3ch03.New), v3ch03.ErrNotAcquired, v3ch03.ErrStolen},
 			{v4, single(v4ch03.New), v4ch03.ErrNotAcquired, v4ch03.ErrStolen},
 			{v5, single(v5ch03.New), v5ch03.ErrNotAcquired, v5ch03.ErrStolen},
+			{v6, single(v6ch03.New), v6ch03.ErrNotAcquired, v6ch03.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -101,6 +108,7 @@ var lineages = []lineage{
 			{v3, single(v3ch04.New), v3ch04.ErrNotAcquired, v3ch04.ErrStolen},
 			{v4, single(v4ch04.New), v4ch04.ErrNotAcquired, v4ch04.ErrStolen},
 			{v5, single(v5ch04.New), v5ch04.ErrNotAcquired, v5ch04.ErrStolen},
+			{v6, single(v6ch04.New), v6ch04.ErrNotAcquired, v6ch04.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -121,6 +129,7 @@ var lineages = []lineage{
 			{v3, single(v3fair.New), v3fair.ErrNotAcquired, v3fair.ErrStolen},
 			{v4, single(v4fair.New), v4fair.ErrNotAcquired, v4fair.ErrStolen},
 			{v5, single(v5fair.New), v5fair.ErrNotAcquired, v5fair.ErrStolen},
+			{v6, single(v6fair.New), v6fair.ErrNotAcquired, v6fair.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -141,6 +150,7 @@ var lineages = []lineage{
 			{v3, single(v3ch05.New), v3ch05.ErrNotAcquired, v3ch05.ErrStolen},
 			{v4, single(v4ch05.New), v4ch05.ErrNotAcquired, v4ch05.ErrStolen},
 			{v5, single(v5ch05.New), v5ch05.ErrNotAcquired, v5ch05.ErrStolen},
+			{v6, single(v6ch05.New), v6ch05.ErrNotAcquired, v6ch05.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -161,6 +171,7 @@ var lineages = []lineage{
 			{v3, quorum(v3ch06.New), v3ch06.ErrNotAcquired, v3ch06.ErrStolen},
 			{v4, quorum(v4ch06.New), v4ch06.ErrNotAcquired, v4ch06.ErrStolen},
 			{v5, quorum(v5ch06.New), v5ch06.ErrNotAcquired, v5ch06.ErrStolen},
+			{v6, quorum(v6ch06.New), v6ch06.ErrNotAcquired, v6ch06.ErrStolen},
 		},
 	},
 	{
@@ -180,6 +191,7 @@ var lineages = []lineage{
 			{v3, quorum(v3ch07.New), v3ch07.ErrNotAcquired, v3ch07.ErrStolen},
 			{v4, quorum(v4ch07.New), v4ch07.ErrNotAcquired, v4ch07.ErrStolen},
 			{v5, quorum(v5ch07.New), v5ch07.ErrNotAcquired, v5ch07.ErrStolen},
+			{v6, quorum(v6ch07.New), v6ch07.ErrNotAcquired, v6ch07.ErrStolen},
 		},
 	},
 }
