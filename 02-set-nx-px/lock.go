@@ -73,7 +73,7 @@ func Do(ctx context.Context, rdb redis.UniversalClient, name string, ttl time.Du
 		defer cancel()
 		released, releaseErr := Release(releaseCtx, rdb, key, token)
 		if !released {
-			err = errors.Join(err, ErrLost, releaseErr)
+			err = errors.Join(err, fmt.Errorf("%w: %q", ErrLost, key), releaseErr)
 		}
 	}()
 	return work(ctx)

@@ -192,6 +192,7 @@ func TestDoReportsAnExpiredKey(t *testing.T) {
 			return nil
 		})
 		assert.ErrorIs(t, err, setnxpx.ErrLost)
+		assert.EqualError(t, err, fmt.Sprintf("lock lost: %q", key))
 	})
 }
 

@@ -200,6 +200,7 @@ func TestDoReportsAnExpiredKey(t *testing.T) {
 			return nil
 		})
 		assert.ErrorIs(t, err, saferelease.ErrLost)
+		assert.EqualError(t, err, fmt.Sprintf("lock lost: %q", key))
 	})
 }
 

@@ -56,7 +56,7 @@ func TestLeaseReportsALoss(t *testing.T) {
 		server.Del(key)
 		elapse(server, ttl/3)
 
-		assert.ErrorIs(t, context.Cause(lease.Context()), reentrant.ErrLost)
+		assert.Same(t, reentrant.ErrLost, context.Cause(lease.Context()))
 		assert.ErrorIs(t, lease.Unlock(t.Context()), reentrant.ErrLost)
 	})
 }
@@ -128,7 +128,7 @@ func TestRunSkipsTheWorkAfterALoss(t *testing.T) {
 		<-lease.Context().Done() // The deadline passes just before the key would expire.
 		assert.True(t, server.Exists(key))
 
-		assert.ErrorIs(t, lease.Run(t.Context(), mustNotRun(t)), reentrant.ErrLost)
+		assert.Same(t, reentrant.ErrLost, lease.Run(t.Context(), mustNotRun(t)))
 		assert.False(t, server.Exists(key))
 	})
 }
@@ -142,7 +142,7 @@ func TestRunSkipsTheWorkAfterUnlock(t *testing.T) {
 		require.ErrorIs(t, lease.Unlock(t.Context()), reentrant.ErrLost)
 		server.SetError("")
 
-		assert.ErrorIs(t, lease.Run(t.Context(), mustNotRun(t)), reentrant.ErrLost)
+		assert.Same(t, reentrant.ErrLost, lease.Run(t.Context(), mustNotRun(t)))
 	})
 }
 

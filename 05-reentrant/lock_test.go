@@ -195,6 +195,7 @@ func TestDoReportsAnExpiredKey(t *testing.T) {
 			return nil
 		})
 		assert.ErrorIs(t, err, reentrant.ErrLost)
+		assert.EqualError(t, err, fmt.Sprintf("lock lost: %q", key))
 	})
 }
 
@@ -249,7 +250,7 @@ func TestRefusedRenewalCancelsTheWork(t *testing.T) {
 		err := reentrant.Do(t.Context(), rdb, name, ttl, func(ctx context.Context) error {
 			server.Del(key)
 			elapse(server, ttl/3)
-			assert.ErrorIs(t, context.Cause(ctx), reentrant.ErrLost)
+			assert.Same(t, reentrant.ErrLost, context.Cause(ctx))
 			return nil
 		})
 		assert.ErrorIs(t, err, reentrant.ErrLost)
@@ -301,6 +302,7 @@ func TestWorkIsCancelledBeforeTheKeyCanExpire(t *testing.T) {
 		err := reentrant.Do(t.Context(), rdb, name, ttl, func(ctx context.Context) error {
 			<-ctx.Done()
 			assert.Equal(t, 29698*time.Millisecond, time.Since(start), "the TTL less 1% and 2 ms")
+			assert.Same(t, reentrant.ErrLost, context.Cause(ctx), "callers may use ==")
 			return nil
 		})
 		assert.ErrorIs(t, err, reentrant.ErrLost, "even though the release found the key")

@@ -58,7 +58,7 @@ func TestLeaseReportsALoss(t *testing.T) {
 		}
 		elapse(servers, ttl/3)
 
-		assert.ErrorIs(t, context.Cause(lease.Context()), redlock.ErrLost)
+		assert.Same(t, redlock.ErrLost, context.Cause(lease.Context()))
 		assert.ErrorIs(t, lease.Unlock(t.Context()), redlock.ErrLost)
 	})
 }
@@ -132,7 +132,7 @@ func TestRunSkipsTheWorkAfterALoss(t *testing.T) {
 		<-lease.Context().Done() // The deadline passes just before the key would expire.
 		assert.Equal(t, 3, countKeys(servers))
 
-		assert.ErrorIs(t, lease.Run(t.Context(), mustNotRun(t)), redlock.ErrLost)
+		assert.Same(t, redlock.ErrLost, lease.Run(t.Context(), mustNotRun(t)))
 		assert.Zero(t, countKeys(servers))
 	})
 }
@@ -150,6 +150,6 @@ func TestRunSkipsTheWorkAfterUnlock(t *testing.T) {
 			server.SetError("")
 		}
 
-		assert.ErrorIs(t, lease.Run(t.Context(), mustNotRun(t)), redlock.ErrLost)
+		assert.Same(t, redlock.ErrLost, lease.Run(t.Context(), mustNotRun(t)))
 	})
 }

@@ -279,7 +279,7 @@ func (l *Lease) Unlock(ctx context.Context) error {
 	l.stop()
 	released, err := Release(context.WithoutCancel(ctx), l.nodes, l.key, l.token)
 	if !released || errors.Is(context.Cause(l.ctx), ErrLost) {
-		return errors.Join(ErrLost, err)
+		return errors.Join(fmt.Errorf("%w: %q", ErrLost, l.key), err)
 	}
 	return nil
 }

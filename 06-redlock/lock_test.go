@@ -200,6 +200,7 @@ func TestDoReportsAnExpiredKey(t *testing.T) {
 			return nil
 		})
 		assert.ErrorIs(t, err, redlock.ErrLost)
+		assert.EqualError(t, err, fmt.Sprintf("lock lost: %q", key))
 	})
 }
 
@@ -260,7 +261,7 @@ func TestRefusedRenewalCancelsTheWork(t *testing.T) {
 				server.Del(key)
 			}
 			elapse(servers, ttl/3)
-			assert.ErrorIs(t, context.Cause(ctx), redlock.ErrLost)
+			assert.Same(t, redlock.ErrLost, context.Cause(ctx))
 			return nil
 		})
 		assert.ErrorIs(t, err, redlock.ErrLost)
@@ -322,6 +323,7 @@ func TestWorkIsCancelledBeforeTheKeyCanExpire(t *testing.T) {
 		err := redlock.Do(t.Context(), nodes, name, ttl, func(ctx context.Context) error {
 			<-ctx.Done()
 			assert.Equal(t, 29698*time.Millisecond, time.Since(start), "the TTL less 1% and 2 ms")
+			assert.Same(t, redlock.ErrLost, context.Cause(ctx), "callers may use ==")
 			return nil
 		})
 		assert.ErrorIs(t, err, redlock.ErrLost, "even though the release found the key")

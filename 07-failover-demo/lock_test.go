@@ -203,6 +203,7 @@ func TestDoReportsAnExpiredKey(t *testing.T) {
 			return nil
 		})
 		assert.ErrorIs(t, err, failover.ErrLost)
+		assert.EqualError(t, err, fmt.Sprintf("lock lost: %q", key))
 	})
 }
 
@@ -263,7 +264,7 @@ func TestRefusedRenewalCancelsTheWork(t *testing.T) {
 				server.Del(key)
 			}
 			elapse(servers, ttl/3)
-			assert.ErrorIs(t, context.Cause(ctx), failover.ErrLost)
+			assert.Same(t, failover.ErrLost, context.Cause(ctx))
 			return nil
 		})
 		assert.ErrorIs(t, err, failover.ErrLost)
@@ -325,6 +326,7 @@ func TestWorkIsCancelledBeforeTheKeyCanExpire(t *testing.T) {
 		err := failover.Do(t.Context(), nodes, name, ttl, func(ctx context.Context, _ int64) error {
 			<-ctx.Done()
 			assert.Equal(t, 29698*time.Millisecond, time.Since(start), "the TTL less 1% and 2 ms")
+			assert.Same(t, failover.ErrLost, context.Cause(ctx), "callers may use ==")
 			return nil
 		})
 		assert.ErrorIs(t, err, failover.ErrLost, "even though the release found the key")

@@ -154,7 +154,7 @@ var mistakes = map[string][]mistake{
 			{"Do", "context.WithoutCancel(ctx)", "ctx"},
 		}},
 		{"loss not reported", "Do returns ErrLost if the key is gone", []edit{
-			{"Do", "ErrLost, releaseErr", "releaseErr"},
+			{"Do", `fmt.Errorf("%w: %q", ErrLost, key), releaseErr`, "releaseErr"},
 		}},
 		{"host and PID as token", "Another process cannot choose the same token", []edit{
 			{"Do", "token = rand.Text()", `last++; host, _ := os.Hostname()
@@ -179,7 +179,7 @@ var mistakes = map[string][]mistake{
 			{"Do", "defer func() {", "defer func() { _ = recover()"},
 		}},
 		{"work's error dropped", "Do returns both ErrLost and the work's error", []edit{
-			{"Do", "errors.Join(err, ErrLost, releaseErr)", "errors.Join(ErrLost, releaseErr)"},
+			{"Do", "errors.Join(err, ", "errors.Join("},
 		}},
 		{"failed release ignored", "Do returns ErrLost if the release fails", []edit{
 			{"Do", "if !released {", "if !released && releaseErr == nil {"},
