@@ -4,7 +4,6 @@
 package copylock
 
 import (
-	"errors"
 	"fmt"
 	"io"
 
@@ -20,63 +19,26 @@ type Options struct {
 	Force   bool   // FORCE=1: allow existing files to be replaced
 }
 
-const example = "For example:\n  make lift CH=04 DEST=../shop/lock PKG=lock"
+func rejectFlawed(ch repo.Chapter) error {
+	if ch.Number < "03" {
+		return fmt.Errorf("lock %s is deliberately flawed: copy 03 or a later one", ch.Number)
+	}
+	return nil
+}
 
-// Run copies a lock and prints what changed and what to do next.
-func Run(r *repo.Repo, opts Options, out io.Writer) error {
-	if opts.Dest == "" {
-		return errors.New("name a lock and a directory in your own Go module. " + example)
-	}
-	if opts.With != "" && opts.With != "monitor" {
-		return fmt.Errorf("unknown value WITH=%s: only WITH=monitor is supported", opts.With)
-	}
-	dir, err := lockDir(r, opts.Lock)
-	if err != nil {
-		return err
-	}
-	dest, err := openDestination(r, opts.Dest)
-	if err != nil {
-		return err
-	}
-	b, err := newBundle(r, dir, dest, opts)
-	if err != nil {
-		return err
-	}
-	p, err := newPlan(dest, b)
-	if err != nil {
-		return err
-	}
-	if len(p.existing) > 0 && !opts.Force {
-		return p.needsForceError()
-	}
-	if p.changesKeys {
-		defer fmt.Fprint(out, keyWarning) // last, where it is seen, and even after a failure
-	}
+// execute carries out a plan, updates go.mod, and prints what changed and what to do next.
+func execute(p *plan, out io.Writer) error {
+	defer fmt.Fprint(out, p.keyWarning) // last, where it is seen, and even after a failure
 	if err := p.apply(); err != nil {
 		return err
 	}
 	printChanges(out, p)
-	changes, err := updateGoMod(dest, b.dependencies())
+	changes, err := updateGoMod(p.dest, p.bundle.dependencies)
 	if err != nil {
 		return fmt.Errorf("the lock was copied, but go.mod was not updated: %w. "+
 			"Fix that, and repeat the command with FORCE=1", err)
 	}
-	printGoModChanges(out, dest, changes)
-	printNextSteps(out, dest, b)
+	printGoModChanges(out, p.dest, changes)
+	printNextSteps(out, p.dest, p.bundle)
 	return nil
-}
-
-// lockDir returns the directory of a lock that is fit for production use.
-func lockDir(r *repo.Repo, lock string) (string, error) {
-	if lock == "fair" {
-		return "04-watchdog/fair", nil
-	}
-	ch, err := r.Chapter(lock)
-	if err != nil {
-		return "", fmt.Errorf("%w or fair. %s", err, example)
-	}
-	if ch.Number < "03" {
-		return "", fmt.Errorf("lock %s is deliberately flawed: copy 03 or a later one", ch.Number)
-	}
-	return repo.LockerDir(ch.Dir), nil
 }

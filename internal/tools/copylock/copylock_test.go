@@ -53,7 +53,7 @@ func (f *fixture) lift(opts Options) (string, error) {
 	opts.Lock = "03"
 	opts.Dest = f.dest
 	var out strings.Builder
-	err := Run(f.repo, opts, &out)
+	err := Lift(f.repo, opts, &out)
 	return out.String(), err
 }
 
@@ -112,7 +112,7 @@ func TestInvalidOptions(t *testing.T) {
 		"not a valid package name":       {Lock: "03", Dest: f.dest, Package: "my-lock"},
 		"only WITH=monitor":              {Lock: "03", Dest: f.dest, With: "metrics"},
 	} {
-		assert.ErrorContains(t, Run(f.repo, opts, io.Discard), want)
+		assert.ErrorContains(t, Lift(f.repo, opts, io.Discard), want)
 	}
 	assert.NoDirExists(t, f.dest)
 }

@@ -23,18 +23,15 @@ type dependency struct {
 	note    string
 }
 
-func (b *bundle) dependencies() []dependency {
-	needed := []dependency{
+func productionDependencies() []dependency {
+	return []dependency{
 		{"github.com/redis/go-redis/v9", "v9.19.0", "v9.22.0", ""},
 		{"github.com/alicebob/miniredis/v2", "v2.30.0", "v2.38.0", " (tests only)"},
 		{"github.com/stretchr/testify", "v1.7.1", "v1.11.1", " (tests only)"},
 	}
-	if b.withMonitor {
-		prometheus := dependency{"github.com/prometheus/client_golang", "v1.20.0", "v1.23.2", ""}
-		needed = append(needed, prometheus)
-	}
-	return needed
 }
+
+var prometheus = dependency{"github.com/prometheus/client_golang", "v1.20.0", "v1.23.2", ""}
 
 // updateGoMod makes the destination's go.mod require what the copy needs, and describes the
 // changes. It never downgrades, and does not write the file if nothing is needed.

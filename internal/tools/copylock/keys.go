@@ -10,7 +10,7 @@ import (
 	"example.com/redislock/internal/tools/gosource"
 )
 
-const keyWarning = `
+const customKeysWarning = `
 WARNING: this update changes the Redis keys, because your copy has an edited
 redisKey or key prefix and the new code does not. Clients with different keys do
 not exclude each other: an old and a new process can both acquire the same lock.

@@ -74,7 +74,7 @@ func TestKeyCodeOfEveryLock(t *testing.T) {
 		"07":   {"lock:", "fence:"},
 		"fair": {"lock:", "queue:", "places:"},
 	} {
-		dir, err := lockDir(r, lock)
+		dir, err := productionDir(r, lock)
 		require.NoError(t, err)
 		files, err := gosource.ReadPackage(r.Path(dir))
 		require.NoError(t, err)

@@ -23,6 +23,10 @@ var (
 )
 
 func (b *bundle) addMonitor(r *repo.Repo, dest destination) error {
+	b.withMonitor = true
+	b.dependencies = append(b.dependencies, prometheus)
+	b.advice += "For the monitor, see monitor/README.md and monitor/production.md.\n"
+
 	names := []string{runbookPage}
 	collect := func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {

@@ -28,7 +28,7 @@ type plan struct {
 	toBackUp  []string // those of existing that the user wrote or edited
 	backupDir string   // relative to dest
 
-	changesKeys bool // the previous copy does not use the default Redis keys, and the new one does
+	keyWarning string // set if the new code may not use the same Redis keys as the old
 }
 
 func newPlan(dest destination, b *bundle) (*plan, error) {
@@ -60,7 +60,6 @@ func newPlan(dest destination, b *bundle) (*plan, error) {
 			return nil, err
 		}
 	}
-	p.changesKeys = len(p.existing) > 0 && hasCustomKeys(dest.goFiles()) && !hasCustomKeys(b.files)
 	return p, nil
 }
 

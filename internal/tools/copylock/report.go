@@ -24,8 +24,8 @@ func (p *plan) needsForceError() error {
 		message += "You wrote or edited:\n" + fileList(p.toBackUp) +
 			"Add FORCE=1 to replace them. Yours will be saved in " + p.backupDir + "."
 	}
-	if p.changesKeys {
-		message += "\n" + strings.TrimSuffix(keyWarning, "\n")
+	if p.keyWarning != "" {
+		message += "\n" + strings.TrimSuffix(p.keyWarning, "\n")
 	}
 	return errors.New(message)
 }
@@ -108,17 +108,5 @@ func printNextSteps(out io.Writer, dest destination, b *bundle) {
 	if _, err := os.Stat(filepath.Join(dest.moduleRoot, "vendor", "modules.txt")); err == nil {
 		fmt.Fprintln(out, "  go mod vendor")
 	}
-	fmt.Fprintf(out, `  go test ./%[1]s
-
-Then run the smoke test against your own Redis:
-
-  REDIS_ADDR=%[2]s \
-    go test -v -run 'TestLock$' ./%[1]s
-
-%[3]s shows how to connect with a password or TLS, and which client
-options suit a lock. Read %[4]s/README.md before you deploy.
-`, dest.relative, b.exampleAddr(), smokeFile, b.sourceDir)
-	if b.withMonitor {
-		fmt.Fprintln(out, "For the monitor, see monitor/README.md and monitor/production.md.")
-	}
+	fmt.Fprintf(out, "  go test ./%s\n\n%s", dest.relative, b.advice)
 }

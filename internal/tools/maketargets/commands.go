@@ -153,7 +153,7 @@ func copyRepo(r *repo.Repo, _ []string) error {
 func copyLock(r *repo.Repo, args []string) error {
 	var padded [4]string // omitted arguments are empty, as when make passes them
 	copy(padded[:], args)
-	return copylock.Run(r, copylock.Options{
+	return copylock.Lift(r, copylock.Options{
 		Lock:    padded[0],
 		Dest:    padded[1],
 		Package: padded[2],

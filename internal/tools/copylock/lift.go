@@ -1,0 +1,106 @@
+package copylock
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"regexp"
+
+	"example.com/redislock/internal/tools/gosource"
+	"example.com/redislock/internal/tools/repo"
+)
+
+const liftExample = "For example:\n  make lift CH=04 DEST=../shop/lock PKG=lock"
+
+// Lift copies a production lock.
+func Lift(r *repo.Repo, opts Options, out io.Writer) error {
+	if opts.Dest == "" {
+		return errors.New("name a lock and a directory in your own Go module. " + liftExample)
+	}
+	if opts.With != "" && opts.With != "monitor" {
+		return fmt.Errorf("unknown value WITH=%s: only WITH=monitor is supported", opts.With)
+	}
+	dir, err := productionDir(r, opts.Lock)
+	if err != nil {
+		return err
+	}
+	dest, err := openDestination(r, opts.Dest)
+	if err != nil {
+		return err
+	}
+	b, err := productionBundle(r, dir, dest, opts)
+	if err != nil {
+		return err
+	}
+	p, err := newPlan(dest, b)
+	if err != nil {
+		return err
+	}
+	if len(p.existing) > 0 && hasCustomKeys(dest.goFiles()) && !hasCustomKeys(b.files) {
+		p.keyWarning = customKeysWarning
+	}
+	if len(p.existing) > 0 && !opts.Force {
+		return p.needsForceError()
+	}
+	return execute(p, out)
+}
+
+func productionDir(r *repo.Repo, lock string) (string, error) {
+	if lock == "fair" {
+		return "04-watchdog/fair", nil
+	}
+	ch, err := r.Chapter(lock)
+	if err != nil {
+		return "", fmt.Errorf("%w or fair. %s", err, liftExample)
+	}
+	if err := rejectFlawed(ch); err != nil {
+		return "", err
+	}
+	return repo.LockerDir(ch.Dir), nil
+}
+
+func productionBundle(r *repo.Repo, dir string, dest destination, opts Options) (*bundle, error) {
+	code, err := gosource.ReadPackage(r.Path(dir))
+	if err != nil {
+		return nil, err
+	}
+	constructor, err := code.Find("New")
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
+	test, err := gosource.ReadText(r.Path(dir + "/lock_test.go"))
+	if err != nil {
+		return nil, err
+	}
+	oldPath, oldName := path.Join(repo.ModulePath, dir), gosource.PackageName(constructor.FileText)
+	code["lock_test.go"] = redirectImport(test, oldPath, dest.importPath(), oldName)
+
+	b, err := newBundle(r, dir, code, cmp.Or(opts.Package, dest.packageName(), oldName))
+	if err != nil {
+		return nil, err
+	}
+	b.dependencies = productionDependencies()
+	if err := b.addSmokeTest(r, dest, constructor); err != nil {
+		return nil, err
+	}
+	if opts.With == "monitor" {
+		if err := b.addMonitor(r, dest); err != nil {
+			return nil, err
+		}
+	}
+	return b, b.gofmt()
+}
+
+// redirectImport makes an external test import the copy. The import keeps its old name, because a
+// new one such as "lock" would be shadowed by the test's variables.
+func redirectImport(text, oldPath, newPath, oldName string) string {
+	spec := regexp.MustCompile(`(?m)^(\t|import )(\S+ )?"` + regexp.QuoteMeta(oldPath) + `"`)
+	match := spec.FindStringSubmatch(text)
+	if match == nil {
+		return text
+	}
+	prefix, name := match[1], cmp.Or(match[2], oldName+" ")
+	return spec.ReplaceAllLiteralString(text, fmt.Sprintf("%s%s%q", prefix, name, newPath))
+}
