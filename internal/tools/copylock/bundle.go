@@ -30,7 +30,8 @@ type bundle struct {
 
 // newBundle adds the licence to code from dir, marks each file's origin and renames the package.
 func newBundle(r *repo.Repo, dir string, code gosource.Files, packageName string) (*bundle, error) {
-	if !token.IsIdentifier(packageName) || packageName == "_" {
+	if !token.IsIdentifier(packageName) || packageName == "_" ||
+		strings.HasSuffix(packageName, "_test") {
 		return nil, fmt.Errorf("%q is not a valid package name", packageName)
 	}
 	license, err := gosource.ReadText(r.Path("LICENSE"))
@@ -76,6 +77,9 @@ func origin(r *repo.Repo, dir string, names []string) string {
 
 // commit returns the current commit, and notes whether any of the named files differs from it.
 func commit(r *repo.Repo, dir string, names []string) string {
+	if !exists(r.Path(".git")) {
+		return "unknown" // A downloaded archive may lie inside another repository.
+	}
 	head, status, err := r.Exec(os.Environ(), "git", "rev-parse", "--short", "HEAD")
 	if err != nil || status != 0 {
 		return "unknown"

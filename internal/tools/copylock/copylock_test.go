@@ -110,6 +110,8 @@ func TestInvalidOptions(t *testing.T) {
 		"inside this repository":         {Lock: "03", Dest: f.repo.Path("~/shop/lock")},
 		"could not be imported":          {Lock: "03", Dest: f.path("my lock")},
 		"not a valid package name":       {Lock: "03", Dest: f.dest, Package: "my-lock"},
+		`"lock_test" is not a valid`:     {Lock: "03", Dest: f.dest, Package: "lock_test"},
+		"go mod vendor would delete":     {Lock: "03", Dest: f.path("../../vendor/lock")},
 		"only WITH=monitor":              {Lock: "03", Dest: f.dest, With: "metrics"},
 	} {
 		assert.ErrorContains(t, Lift(f.repo, opts, io.Discard), want)
@@ -147,4 +149,7 @@ func TestCommitNotesUncommittedChanges(t *testing.T) {
 	const dir = "03-three/production"
 	assert.Regexp(t, `^[0-9a-f]+$`, commit(r, dir, []string{"lock.go"}))
 	assert.Regexp(t, `^[0-9a-f]+ with changes$`, commit(r, dir, []string{"options.go"}))
+
+	unzipped := &repo.Repo{Root: r.Path("03-three")}
+	assert.Equal(t, "unknown", commit(unzipped, ".", nil), "not the enclosing repository's commit")
 }

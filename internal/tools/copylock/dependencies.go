@@ -2,78 +2,73 @@ package copylock
 
 import (
 	"fmt"
-	"maps"
-	"os"
-	"path/filepath"
-	"slices"
+	"regexp"
 
 	"golang.org/x/mod/modfile"
-	"golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 )
 
-// minGo is the oldest Go that go-redis supports. Copied code must compile with it.
-const minGo = "1.24"
+const (
+	goRedisPath   = "github.com/redis/go-redis/v9"
+	miniredisPath = "github.com/alicebob/miniredis/v2"
+	testifyPath   = "github.com/stretchr/testify"
+)
 
 // dependency is a module that copied code imports. `.ci/run lift` tests both versions.
 type dependency struct {
 	path    string
 	minimum string // an older requirement is upgraded to this
-	initial string // a missing requirement is added with this; it must support minGo
+	initial string // a missing requirement is added with this
 	note    string
 }
 
-func productionDependencies() []dependency {
+func productionDependencies(goMod *modfile.File) []dependency {
 	return []dependency{
-		{"github.com/redis/go-redis/v9", "v9.19.0", "v9.22.0", ""},
-		{"github.com/alicebob/miniredis/v2", "v2.30.0", "v2.38.0", " (tests only)"},
-		{"github.com/stretchr/testify", "v1.7.1", "v1.11.1", " (tests only)"},
+		{goRedisPath, "v9.19.0", initialGoRedis(goMod), ""},
+		{miniredisPath, "v2.30.0", "v2.38.0", " (tests only)"},
+		{testifyPath, "v1.7.1", "v1.11.1", " (tests only)"},
 	}
 }
 
 var prometheus = dependency{"github.com/prometheus/client_golang", "v1.20.0", "v1.23.2", ""}
 
-// updateGoMod makes the destination's go.mod require what the copy needs, and describes the
-// changes. It never downgrades, and does not write the file if nothing is needed.
-//
-// A copy has no go.mod of its own, and "go mod tidy" alone picks unusable versions. If a module is
-// already in the graph, it keeps that version: go-redis v9.22 brings in testify v1.3.0 through
-// go.uber.org/atomic. Otherwise it picks the latest, which may need a newer Go.
-func updateGoMod(dest destination, needed []dependency) (changes []string, err error) {
-	required := requirements(dest.goMod)
-	for _, dep := range needed {
-		r, ok := required[dep.path]
-		switch {
-		case !ok:
-			required[dep.path] = newRequirement(dep.path, dep.initial)
-			changes = append(changes, fmt.Sprintf("added %s %s%s", dep.path, dep.initial, dep.note))
-		case semver.Compare(r.Mod.Version, dep.minimum) < 0:
-			required[dep.path] = newRequirement(dep.path, dep.minimum)
-			changes = append(changes, fmt.Sprintf("upgraded %s => %s%s",
-				dep.path+" "+r.Mod.Version, dep.minimum, dep.note))
-		}
+// initialGoRedis returns the newest tested go-redis that the module's Go can build.
+func initialGoRedis(goMod *modfile.File) string {
+	if goLineAtLeast(goMod, "1.26") {
+		return "v9.24.1"
 	}
-	if len(changes) == 0 {
-		return nil, nil
-	}
-	dest.goMod.SetRequireSeparateIndirect(slices.Collect(maps.Values(required)))
-	dest.goMod.Cleanup()
-	file := filepath.Join(dest.moduleRoot, "go.mod")
-	return changes, os.WriteFile(file, modfile.Format(dest.goMod.Syntax), 0o644)
+	return "v9.22.0"
 }
 
-// requirements indexes go.mod by module path. Of duplicates it keeps the latest, as Go does.
-func requirements(goMod *modfile.File) map[string]*modfile.Require {
-	required := map[string]*modfile.Require{}
-	for _, r := range goMod.Require {
-		other, ok := required[r.Mod.Path]
-		if !ok || semver.Compare(r.Mod.Version, other.Mod.Version) > 0 {
-			required[r.Mod.Path] = &modfile.Require{Mod: r.Mod, Indirect: r.Indirect}
-		}
+// goLineFor returns the oldest go line that suits both the locks and a version of go-redis.
+func goLineFor(goRedis string) string {
+	if semver.Compare(goRedis, "v9.23.0") >= 0 {
+		return "1.26.0"
 	}
-	return required
+	return "1.24"
 }
 
-func newRequirement(path, version string) *modfile.Require {
-	return &modfile.Require{Mod: module.Version{Path: path, Version: version}}
+const handoffWarning = `
+On Redis Cloud or Redis Enterprise, go-redis %s can admit two holders. There,
+use v9.24 or later, or set MaintNotificationsConfig's mode to ModeDisabled.
+`
+
+const replacedWarning = `
+WARNING: your go.mod replaces go-redis, and some versions can admit two holders.
+Look up the replacement under "go-redis versions" in docs/production.md.
+`
+
+// replacesGoRedis matches the text of a go.mod, because ParseLax skips replace directives.
+var replacesGoRedis = regexp.MustCompile(`(?m)^(replace |\t)` + goRedisPath + ` (\S+ )?=>`)
+
+// goRedisWarning returns "" unless the go-redis of an updated go.mod may mix up replies.
+func goRedisWarning(goMod *modfile.File) string {
+	if replacesGoRedis.Match(modfile.Format(goMod.Syntax)) {
+		return replacedWarning
+	}
+	version := requirements(goMod)[goRedisPath].Mod.Version
+	if semver.Compare(version, "v9.16.0") >= 0 && semver.Compare(version, "v9.24.0") < 0 {
+		return fmt.Sprintf(handoffWarning, semver.MajorMinor(version))
+	}
+	return ""
 }

@@ -1,6 +1,7 @@
 package copylock
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -13,6 +14,8 @@ func TestMissingModulesAreRequired(t *testing.T) {
 	f := newFixture(t)
 	out := f.mustLift(Options{})
 	assert.Equal(t, `module example.com/shop
+
+go 1.24
 
 require (
 	github.com/alicebob/miniredis/v2 v2.38.0
@@ -66,6 +69,7 @@ replace golang.org/x/sys => ../sys
 
 func TestSufficientGoModIsUntouched(t *testing.T) {
 	const goMod = `module   example.com/shop
+go 1.26.0
 require github.com/stretchr/testify v1.11.1
 require github.com/stretchr/testify v1.3.0 // left by a merge; Go uses the later version
 require github.com/redis/go-redis/v9 v9.24.1
@@ -93,11 +97,39 @@ func TestOnlyTheMonitorNeedsPrometheus(t *testing.T) {
 	assert.Contains(t, f.read(goModFile), "github.com/prometheus/client_golang v1.23.2")
 }
 
-func TestNextStepsSuitTheModule(t *testing.T) {
+func TestGoLineDecidesTheGoRedisToAdd(t *testing.T) {
+	for _, tc := range []struct{ before, after, goRedis string }{
+		{"1.21.3", "1.24", "v9.22.0"},
+		{"1.24", "1.24", "v9.22.0"},
+		{"1.25.4", "1.25.4", "v9.22.0"},
+		{"1.26", "1.26.0", "v9.24.1"}, // To the go command, 1.26 is older than 1.26.0.
+		{"1.26.8", "1.26.8", "v9.24.1"},
+	} {
+		f := newFixture(t)
+		f.write(goModFile, "module example.com/shop\n\ngo "+tc.before+"\n")
+		out := f.mustLift(Options{})
+		assert.Contains(t, f.read(goModFile), "\ngo "+tc.after+"\n")
+		assert.Contains(t, f.read(goModFile), "go-redis/v9 "+tc.goRedis)
+		reported := strings.Contains(out, "raised the go line to "+tc.after+"\n")
+		assert.Equal(t, tc.before != tc.after, reported, out)
+	}
+}
+
+func TestGoRedisThatMixesUpRepliesIsReported(t *testing.T) {
+	for version, affected := range map[string]bool{
+		"v9.5.1":  true, // It is upgraded to v9.19.0.
+		"v9.23.0": true,
+		"v9.24.0": false,
+	} {
+		f := newFixture(t)
+		f.write(goModFile, "module shop\nrequire github.com/redis/go-redis/v9 "+version)
+		out := f.mustLift(Options{})
+		assert.Equal(t, affected, strings.Contains(out, "On Redis Cloud"), out)
+	}
+}
+
+func TestReplacedGoRedisIsReported(t *testing.T) {
 	f := newFixture(t)
-	f.write(goModFile, "module example.com/shop\n\ngo 1.21.3\n")
-	f.write("../../vendor/modules.txt", "")
-	out := f.mustLift(Options{})
-	assert.Contains(t, out, "needs Go 1.24: go mod tidy will raise your go line from 1.21.3")
-	assert.Contains(t, out, "  go mod tidy\n  go mod vendor\n  go test ./internal/lock\n")
+	f.write(goModFile, "module shop\nreplace github.com/redis/go-redis/v9 => ../fork")
+	assert.Contains(t, f.mustLift(Options{}), "your go.mod replaces go-redis")
 }

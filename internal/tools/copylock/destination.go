@@ -48,6 +48,9 @@ func openDestination(r *repo.Repo, dir string) (destination, error) {
 	if err := module.CheckImportPath(d.importPath()); err != nil {
 		return destination{}, fmt.Errorf("the copy could not be imported: %w", err)
 	}
+	if strings.HasPrefix(d.relative+"/", "vendor/") {
+		return destination{}, fmt.Errorf("go mod vendor would delete %s: name another directory", dir)
+	}
 	return d, nil
 }
 
@@ -115,4 +118,9 @@ func sameFile(a, b string) bool {
 	infoA, errA := os.Stat(a)
 	infoB, errB := os.Stat(b)
 	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+func exists(file string) bool {
+	_, err := os.Stat(file)
+	return err == nil
 }

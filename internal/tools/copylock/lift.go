@@ -81,7 +81,7 @@ func productionBundle(r *repo.Repo, dir string, dest destination, opts Options) 
 	if err != nil {
 		return nil, err
 	}
-	b.dependencies = productionDependencies()
+	b.dependencies = productionDependencies(dest.goMod)
 	if err := b.addSmokeTest(r, dest, constructor); err != nil {
 		return nil, err
 	}

@@ -3,10 +3,7 @@ package copylock
 import (
 	"errors"
 	"fmt"
-	"go/version"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 
 	"example.com/redislock/internal/term"
@@ -43,7 +40,7 @@ func printChanges(out io.Writer, p *plan) {
 		fmt.Fprintf(out, "Your versions are saved in %s.\n", p.dest.path(p.backupDir))
 		fmt.Fprintln(out, "They are no longer part of the package: merge back what you need.")
 	}
-	if _, err := os.Stat(p.dest.path("monitor/alerts.yml")); err == nil && !b.withMonitor {
+	if exists(p.dest.path("monitor/alerts.yml")) && !b.withMonitor {
 		fmt.Fprintln(out, "\nThe monitor was left as it is. Add WITH=monitor to update it too.")
 	}
 	if found := conflicts(p.dest, b); len(found) > 0 {
@@ -96,17 +93,13 @@ func printGoModChanges(out io.Writer, dest destination, changes []string) {
 	if len(changes) > 0 {
 		fmt.Fprintf(out, "\nChanged your go.mod:\n  %s\n", strings.Join(changes, "\n  "))
 	}
-	if line := dest.goMod.Go; line != nil && version.Compare("go"+line.Version, "go"+minGo) < 0 {
-		fmt.Fprintf(out, "\nThe copy needs Go %s: go mod tidy will raise your go line from %s.\n",
-			minGo, line.Version)
-	}
+	fmt.Fprint(out, goRedisWarning(dest.goMod))
 }
 
 func printNextSteps(out io.Writer, dest destination, b *bundle) {
-	fmt.Fprint(out, "\nIn your module, run the lock's tests. They need no Redis:\n\n")
-	fmt.Fprintln(out, "  go mod tidy")
-	if _, err := os.Stat(filepath.Join(dest.moduleRoot, "vendor", "modules.txt")); err == nil {
-		fmt.Fprintln(out, "  go mod vendor")
+	fmt.Fprintf(out, "\nIn %s, run these commands. The tests need no Redis:\n\n", dest.moduleRoot)
+	for _, command := range setupCommands(dest.moduleRoot) {
+		fmt.Fprintln(out, "  "+command)
 	}
 	fmt.Fprintf(out, "  go test ./%s\n\n%s", dest.relative, b.advice)
 }

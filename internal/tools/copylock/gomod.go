@@ -1,0 +1,70 @@
+package copylock
+
+import (
+	"fmt"
+	"go/version"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/mod/modfile"
+	"golang.org/x/mod/module"
+	"golang.org/x/mod/semver"
+)
+
+// updateGoMod makes the destination's go.mod require what the copy needs, and describes the
+// changes. It never downgrades, and does not write the file if nothing is needed.
+//
+// A copy has no go.mod of its own, and "go mod tidy" alone picks unusable versions. If a module is
+// already in the graph, it keeps that version: go-redis v9.22 brings in testify v1.3.0 through
+// go.uber.org/atomic. Otherwise it picks the latest, which may need a newer Go.
+func updateGoMod(dest destination, needed []dependency) (changes []string, err error) {
+	required := requirements(dest.goMod)
+	for _, dep := range needed {
+		r, ok := required[dep.path]
+		switch {
+		case !ok:
+			required[dep.path] = newRequirement(dep.path, dep.initial)
+			changes = append(changes, fmt.Sprintf("added %s %s%s", dep.path, dep.initial, dep.note))
+		case semver.Compare(r.Mod.Version, dep.minimum) < 0:
+			required[dep.path] = newRequirement(dep.path, dep.minimum)
+			changes = append(changes, fmt.Sprintf("upgraded %s => %s%s",
+				dep.path+" "+r.Mod.Version, dep.minimum, dep.note))
+		}
+	}
+	if goLine := goLineFor(required[goRedisPath].Mod.Version); !goLineAtLeast(dest.goMod, goLine) {
+		if err := dest.goMod.AddGoStmt(goLine); err != nil {
+			return nil, err
+		}
+		changes = append(changes, "raised the go line to "+goLine)
+	}
+	if len(changes) == 0 {
+		return nil, nil
+	}
+	dest.goMod.SetRequireSeparateIndirect(slices.Collect(maps.Values(required)))
+	dest.goMod.Cleanup()
+	file := filepath.Join(dest.moduleRoot, "go.mod")
+	return changes, os.WriteFile(file, modfile.Format(dest.goMod.Syntax), 0o644)
+}
+
+// requirements indexes go.mod by module path. Of duplicates it keeps the latest, as Go does.
+func requirements(goMod *modfile.File) map[string]*modfile.Require {
+	required := map[string]*modfile.Require{}
+	for _, r := range goMod.Require {
+		other, ok := required[r.Mod.Path]
+		if !ok || semver.Compare(r.Mod.Version, other.Mod.Version) > 0 {
+			required[r.Mod.Path] = &modfile.Require{Mod: r.Mod, Indirect: r.Indirect}
+		}
+	}
+	return required
+}
+
+func newRequirement(path, version string) *modfile.Require {
+	return &modfile.Require{Mod: module.Version{Path: path, Version: version}}
+}
+
+// goLineAtLeast compares the go line, which may be missing, with a version such as "1.24".
+func goLineAtLeast(goMod *modfile.File, minimum string) bool {
+	return goMod.Go != nil && version.Compare("go"+goMod.Go.Version, "go"+minimum) >= 0
+}
