@@ -14,7 +14,7 @@ require (
 	github.com/stretchr/testify v1.12.1
 	github.com/yuin/gopher-lua v1.1.1
 	go.uber.org/goleak v1.3.0
-	golang.org/x/mod v0.44.0 // for make lift, which reads the go.mod of your module
+	golang.org/x/mod v0.44.0 // for make copy and make lift, which read the go.mod of your module
 	golang.org/x/term v0.46.0
 )
 

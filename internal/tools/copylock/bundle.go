@@ -46,6 +46,11 @@ func newBundle(r *repo.Repo, dir string, code gosource.Files, packageName string
 	return &bundle{files: files, sourceDir: dir, packageName: packageName}, nil
 }
 
+// isCode reports whether name is a Go file other than a test.
+func isCode(name string) bool {
+	return strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go")
+}
+
 func renamePackage(text, name string) string {
 	if strings.HasSuffix(gosource.PackageName(text), "_test") {
 		name += "_test"

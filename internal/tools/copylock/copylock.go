@@ -1,6 +1,7 @@
-// Package copylock implements make lift. It copies a lock, with its tests and licence, into another
-// Go module, adds its dependencies to that module's go.mod, and updates earlier copies. It never
-// discards a file unless that file is exactly what it once wrote.
+// Package copylock implements make copy, for a chapter's lock.go, and make lift, for a production
+// lock. It copies the lock, with its tests and licence, into another Go module, adds its
+// dependencies to that module's go.mod, and updates earlier copies. It never discards a file unless
+// that file is exactly what it once wrote.
 package copylock
 
 import (
@@ -10,13 +11,14 @@ import (
 	"example.com/redislock/internal/tools/repo"
 )
 
-// Options are the variables of "make lift".
+// Options are the variables of make copy and make lift.
 type Options struct {
-	Lock    string // CH: a chapter number, or "fair"
-	Dest    string // DEST: a directory in another module
-	Package string // PKG: defaults to the package already in Dest, or else to the chapter's
-	With    string // WITH: "monitor" or empty
-	Force   bool   // FORCE=1: allow existing files to be replaced
+	Lock      string  // CH: a chapter number, or "fair"
+	Dest      string  // DEST: a directory in another module
+	Package   string  // PKG: defaults to the package already in Dest, or else to the chapter's
+	With      string  // WITH: "monitor" or empty
+	KeyPrefix *string // KEY_PREFIX: nil if unset, because an empty prefix is valid
+	Force     bool    // FORCE=1: allow existing files to be replaced
 }
 
 func rejectFlawed(ch repo.Chapter) error {

@@ -48,6 +48,13 @@ func newFixture(t *testing.T) *fixture {
 	return &fixture{t: t, repo: r, dest: filepath.Join(module, "internal", "lock")}
 }
 
+// newRealFixture has the real repository in place of the miniature.
+func newRealFixture(t *testing.T) *fixture {
+	f := newFixture(t)
+	f.repo = repotest.Real(t)
+	return f
+}
+
 // lift copies chapter 03 and returns what was printed.
 func (f *fixture) lift(opts Options) (string, error) {
 	opts.Lock = "03"

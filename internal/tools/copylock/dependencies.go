@@ -22,6 +22,14 @@ type dependency struct {
 	note    string
 }
 
+func lockGoDependencies(goMod *modfile.File) []dependency {
+	return []dependency{
+		{goRedisPath, "v9.7.3", initialGoRedis(goMod), ""},
+		{miniredisPath, "v2.17.0", "v2.38.0", " (tests only)"},
+		{testifyPath, "v1.8.0", "v1.11.1", " (tests only)"},
+	}
+}
+
 func productionDependencies(goMod *modfile.File) []dependency {
 	return []dependency{
 		{goRedisPath, "v9.19.0", initialGoRedis(goMod), ""},

@@ -11,14 +11,12 @@ import (
 )
 
 const customKeysWarning = `
-WARNING: this update changes the Redis keys, because your copy has an edited
-redisKey or key prefix and the new code does not. Clients with different keys do
-not exclude each other: an old and a new process can both acquire the same lock.
-Before you deploy:
+WARNING: this update changes the Redis keys, because your copy has its own key
+prefix or an edited redisKey, and the new code does not. Before you deploy:
   - If you only replaced "lock:", pass your prefix to every call of New, as in
     New(rdb, WithKeyPrefix("shop:")).
   - Otherwise, repeat your edit in the new code.
-`
+` + twoHolders
 
 // keyCode lists the code with which any release has named its keys. A package that contains the
 // marker uses the default keys only if it also contains one of the originals.
@@ -35,6 +33,12 @@ var keyCode = []struct {
 	{`queuePrefix`, []string{`queuePrefix = "queue:"`}},
 	{`entriesPrefix`, []string{`entriesPrefix = "places:"`}},
 
+	// A production lock can replace a lock.go.
+	{`var ErrLost = errors.New("lock lost")`, []string{
+		`key := "lock:" + name`,
+		`key, token := "lock:"+name,`,
+	}},
+
 	// 9324c4e and e31c5a0 had no constants for these prefixes.
 	{`func countKey(`, []string{`return "fence:{" + lock + "}"`}},
 	{`func withQueue(`, []string{`beside("queue:", key)), any(beside("places:", key)`}},
@@ -44,7 +48,7 @@ var keyCode = []struct {
 func hasCustomKeys(files gosource.Files) bool {
 	var code strings.Builder
 	for name, text := range files {
-		if strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go") {
+		if isCode(name) {
 			code.WriteString(tokens(text))
 		}
 	}

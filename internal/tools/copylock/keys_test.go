@@ -18,8 +18,7 @@ func newCopy(t *testing.T, commit string) *fixture {
 	if commit != "current" {
 		return newLegacyFixture(t, commit)
 	}
-	f := newFixture(t)
-	f.repo = repotest.Real(t)
+	f := newRealFixture(t)
 	f.mustLift(Options{})
 	return f
 }

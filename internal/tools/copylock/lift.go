@@ -14,6 +14,11 @@ import (
 
 const liftExample = "For example:\n  make lift CH=04 DEST=../shop/lock PKG=lock"
 
+const ignoredPrefixWarning = `
+WARNING: make lift ignores KEY_PREFIX. A production lock has the prefix "lock:",
+unless you pass WithKeyPrefix(%q) to New.
+`
+
 // Lift copies a production lock.
 func Lift(r *repo.Repo, opts Options, out io.Writer) error {
 	if opts.Dest == "" {
@@ -40,6 +45,9 @@ func Lift(r *repo.Repo, opts Options, out io.Writer) error {
 	}
 	if len(p.existing) > 0 && hasCustomKeys(dest.goFiles()) && !hasCustomKeys(b.files) {
 		p.keyWarning = customKeysWarning
+	}
+	if opts.KeyPrefix != nil {
+		p.keyWarning += fmt.Sprintf(ignoredPrefixWarning, *opts.KeyPrefix)
 	}
 	if len(p.existing) > 0 && !opts.Force {
 		return p.needsForceError()

@@ -16,7 +16,7 @@ import (
 // manifestFile is written beside the lock, in the format of sha256sum.
 const manifestFile = "redislock.sum"
 
-// manifest maps the name of each file that lift wrote to the checksums that it may have while
+// manifest maps the name of each file that was copied to the checksums that it may have while
 // unmodified.
 type manifest map[string][]string
 

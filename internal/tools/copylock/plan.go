@@ -28,7 +28,8 @@ type plan struct {
 	toBackUp  []string // those of existing that the user wrote or edited
 	backupDir string   // relative to dest
 
-	keyWarning string // set if the new code may not use the same Redis keys as the old
+	conflicts  []string // why the package will not compile afterwards
+	keyWarning string   // set if the Redis keys may not be those that the user expects
 }
 
 func newPlan(dest destination, b *bundle) (*plan, error) {
@@ -60,6 +61,7 @@ func newPlan(dest destination, b *bundle) (*plan, error) {
 			return nil, err
 		}
 	}
+	p.conflicts = findConflicts(p)
 	return p, nil
 }
 

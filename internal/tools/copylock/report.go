@@ -7,24 +7,24 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/term"
-	"example.com/redislock/internal/tools/gosource"
 )
 
 func fileList(names []string) string { return term.Wrap(strings.Join(names, ", "), "  ") }
 
 func (p *plan) needsForceError() error {
-	message := "Nothing was changed. These files already exist in " + p.dest.path(".") + ":\n" +
-		fileList(p.existing)
-	if len(p.toBackUp) == 0 {
-		message += "All are unmodified copies. Add FORCE=1 to replace them."
-	} else {
-		message += "You wrote or edited:\n" + fileList(p.toBackUp) +
-			"Add FORCE=1 to replace them. Yours will be saved in " + p.backupDir + "."
+	existing := "These files already exist in " + p.dest.path(".") + ":\n" + fileList(p.existing)
+	message := "Nothing was changed. "
+	switch {
+	case len(p.existing) == 0:
+		message += "Choose another DEST, or add FORCE=1 to copy the lock anyway.\n"
+	case len(p.toBackUp) == 0:
+		message += existing + "All are unmodified copies. Add FORCE=1 to replace them.\n"
+	default:
+		message += existing + "You wrote or edited:\n" + fileList(p.toBackUp) +
+			"Add FORCE=1 to replace them. Yours will be saved in " + p.backupDir + ".\n"
 	}
-	if p.keyWarning != "" {
-		message += "\n" + strings.TrimSuffix(p.keyWarning, "\n")
-	}
-	return errors.New(message)
+	message += conflictList(p.conflicts) + p.keyWarning
+	return errors.New(strings.TrimSuffix(message, "\n"))
 }
 
 func printChanges(out io.Writer, p *plan) {
@@ -41,52 +41,20 @@ func printChanges(out io.Writer, p *plan) {
 		fmt.Fprintln(out, "They are no longer part of the package: merge back what you need.")
 	}
 	if exists(p.dest.path("monitor/alerts.yml")) && !b.withMonitor {
-		fmt.Fprintln(out, "\nThe monitor was left as it is. Add WITH=monitor to update it too.")
+		fmt.Fprintln(out, "\nThe monitor was left as it is. Only make lift WITH=monitor updates it.")
 	}
-	if found := conflicts(p.dest, b); len(found) > 0 {
-		fmt.Fprintln(out, "\nThe package will not compile until you resolve these conflicts:")
-		for _, conflict := range found {
-			fmt.Fprint(out, term.Wrap(conflict, "  "))
-		}
-	}
+	fmt.Fprint(out, conflictList(p.conflicts))
 }
 
-// conflicts describes the user's own files that cannot be compiled together with the bundle.
-func conflicts(dest destination, b *bundle) []string {
-	files := dest.goFiles()
-	declaredIn := map[string]string{}
-	for name := range b.files {
-		for _, id := range declaredNames(files[name]) {
-			declaredIn[id] = name
-		}
-		delete(files, name)
+func conflictList(conflicts []string) string {
+	if len(conflicts) == 0 {
+		return ""
 	}
-
-	var found []string
-	for _, name := range files.Names() {
-		pkg := gosource.PackageName(files[name])
-		if strings.TrimSuffix(pkg, "_test") != b.packageName {
-			found = append(found, name+" is in package "+pkg+", not "+b.packageName)
-		}
-		for _, id := range declaredNames(files[name]) {
-			if other, ok := declaredIn[id]; ok {
-				found = append(found, name+" and "+other+" both declare "+id)
-			}
-		}
+	text := "\nThe copy will not compile until you resolve these conflicts:\n"
+	for _, conflict := range conflicts {
+		text += term.Wrap(conflict, "  ")
 	}
-	return found
-}
-
-// declaredNames returns the package-qualified names that no other file may declare again.
-func declaredNames(text string) []string {
-	decls, _ := gosource.Files{"": text}.Decls() // syntax errors are left to the compiler
-	var names []string
-	for _, d := range decls {
-		if d.Name != "_" && d.Name != "init" {
-			names = append(names, gosource.PackageName(text)+"."+d.Name)
-		}
-	}
-	return names
+	return text
 }
 
 func printGoModChanges(out io.Writer, dest destination, changes []string) {

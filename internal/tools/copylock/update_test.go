@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/tools/gosource"
-	"example.com/redislock/internal/tools/repo/repotest"
 )
 
 func TestNothingIsWrittenWithoutForce(t *testing.T) {
@@ -102,8 +101,7 @@ func TestConflictsWithOwnFilesAreReported(t *testing.T) {
 // newLegacyFixture pairs the real repository with a copy that an older commit made. The archives
 // contain the output of "make lift CH=03 DEST=../shop/internal/lock PKG=lock" at that commit.
 func newLegacyFixture(t *testing.T, commit string) *fixture {
-	f := newFixture(t)
-	f.repo = repotest.Real(t)
+	f := newRealFixture(t)
 	archive, err := zip.OpenReader("testdata/" + commit + ".zip")
 	require.NoError(t, err)
 	defer archive.Close()
@@ -112,8 +110,7 @@ func newLegacyFixture(t *testing.T, commit string) *fixture {
 }
 
 func TestUpdatedLegacyCopyEqualsAFreshOne(t *testing.T) {
-	fresh := newFixture(t)
-	fresh.repo = repotest.Real(t)
+	fresh := newRealFixture(t)
 	fresh.mustLift(Options{Package: "lock"})
 	want, err := gosource.ReadTree(fresh.dest, ".go")
 	require.NoError(t, err)

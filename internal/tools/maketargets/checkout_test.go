@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -38,6 +39,14 @@ func TestMakeIgnoresAWorkspace(t *testing.T) {
 	dir := repotest.Dir(t, gosource.Files{"go.work": "go 1.26\n"})
 	t.Setenv("GOWORK", filepath.Join(dir, "go.work"))
 	assert.Contains(t, runInCheckout(t, "make", "diff", "CH=03"), "func Release")
+}
+
+func TestMakePassesTheKeyPrefixUnchanged(t *testing.T) {
+	for _, prefix := range []string{"", `a b'c"d\e{f}$g$(h)#i=; `} {
+		dest := repotest.Dir(t, gosource.Files{"go.mod": "module shop\n"})
+		out := runInCheckout(t, "make", "copy", "CH=04", "DEST="+dest, "KEY_PREFIX="+prefix)
+		assert.Contains(t, out, "Redis key "+strconv.Quote(prefix+"invoice"))
+	}
 }
 
 // Git for Windows converts line ends by default, and a shell cannot run the result.

@@ -42,7 +42,8 @@ var commands = []command{
 	{"solution", "NN", "compare your solution with the reference", checkout, compareSolution},
 	{"exercises", "[NN]", "check the exercises themselves", checkout, checkExercises},
 	{"copy", "", "copy the repository out of Go's module cache", anySource, copyRepo},
-	{"lift", "NN DEST [PKG [WITH]]", "copy a lock into another module", anySource, copyLock},
+	{"copylock", "NN DEST [PKG]", "copy a chapter's lock.go (make copy)", anySource, copyLock},
+	{"lift", "NN DEST [PKG [WITH]]", "copy a production lock", anySource, liftLock},
 }
 
 func updatePages(r *repo.Repo, pages []string) error {
@@ -151,15 +152,27 @@ func copyRepo(r *repo.Repo, _ []string) error {
 }
 
 func copyLock(r *repo.Repo, args []string) error {
+	return copylock.Copy(r, copyOptions(args), os.Stdout)
+}
+
+func liftLock(r *repo.Repo, args []string) error {
+	return copylock.Lift(r, copyOptions(args), os.Stdout)
+}
+
+func copyOptions(args []string) copylock.Options {
 	var padded [4]string // omitted arguments are empty, as when make passes them
 	copy(padded[:], args)
-	return copylock.Lift(r, copylock.Options{
+	opts := copylock.Options{
 		Lock:    padded[0],
 		Dest:    padded[1],
 		Package: padded[2],
 		With:    padded[3],
 		Force:   forced(),
-	}, os.Stdout)
+	}
+	if prefix, set := os.LookupEnv("KEY_PREFIX"); set {
+		opts.KeyPrefix = &prefix
+	}
+	return opts
 }
 
 // forced reports whether make was given FORCE=1, which allows a command to replace files.

@@ -1,0 +1,52 @@
+package copylock
+
+import (
+	"path"
+	"strings"
+
+	"example.com/redislock/internal/tools/gosource"
+)
+
+// findConflicts describes the user's files that would stay, but cannot be compiled with the bundle.
+func findConflicts(p *plan) []string {
+	b := p.bundle
+	declaredIn := map[string]string{}
+	for name, text := range b.files {
+		if path.Dir(name) != "." || path.Ext(name) != ".go" {
+			continue
+		}
+		for _, id := range declaredNames(text) {
+			declaredIn[id] = name
+		}
+	}
+	files := p.dest.goFiles()
+	for _, name := range p.existing {
+		delete(files, name)
+	}
+
+	var found []string
+	for _, name := range files.Names() {
+		pkg := gosource.PackageName(files[name])
+		if strings.TrimSuffix(pkg, "_test") != b.packageName {
+			found = append(found, name+" is in package "+pkg+", not "+b.packageName)
+		}
+		for _, id := range declaredNames(files[name]) {
+			if other, ok := declaredIn[id]; ok {
+				found = append(found, name+" and "+other+" both declare "+id)
+			}
+		}
+	}
+	return found
+}
+
+// declaredNames returns the package-qualified names that no other file may declare again.
+func declaredNames(text string) []string {
+	decls, _ := gosource.Files{"": text}.Decls() // syntax errors are left to the compiler
+	var names []string
+	for _, d := range decls {
+		if d.Name != "_" && d.Name != "init" {
+			names = append(names, gosource.PackageName(text)+"."+d.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,128 @@
+package copylock
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"example.com/redislock/internal/tools/gosource"
+	"example.com/redislock/internal/tools/repo"
+)
+
+const copyExample = "For example:\n  make copy CH=04 DEST=../shop/lock PKG=lock"
+
+// Copy copies a chapter's lock.go.
+func Copy(r *repo.Repo, opts Options, out io.Writer) error {
+	if opts.Lock == "" || opts.Dest == "" {
+		return errors.New("name a chapter and a directory in your own Go module. " + copyExample)
+	}
+	if opts.With != "" {
+		return errors.New("only make lift takes WITH: the monitor needs a production lock")
+	}
+	dir, err := chapterDir(r, opts.Lock)
+	if err != nil {
+		return err
+	}
+	dest, err := openDestination(r, opts.Dest)
+	if err != nil {
+		return err
+	}
+	b, err := lockGoBundle(r, dir, dest, opts)
+	if err != nil {
+		return err
+	}
+	prefix := choosePrefix(dest, opts)
+	if err := b.setPrefix(prefix); err != nil {
+		return err
+	}
+	p, err := newPlan(dest, b)
+	if err != nil {
+		return err
+	}
+	p.keyWarning = prefixWarning(p, prefix)
+	if (len(p.existing) > 0 || len(p.conflicts) > 0) && !opts.Force {
+		return p.needsForceError()
+	}
+	return execute(p, out)
+}
+
+func chapterDir(r *repo.Repo, lock string) (string, error) {
+	if lock == "fair" {
+		return "", errors.New("the fair lock is a production lock: use make lift CH=fair")
+	}
+	ch, err := r.Chapter(lock)
+	if err != nil {
+		return "", fmt.Errorf("no chapter %q; choose from 03 to %s. %s",
+			lock, r.Chapters[len(r.Chapters)-1].Number, copyExample)
+	}
+	return ch.Dir, rejectFlawed(ch)
+}
+
+// lockGoFiles are copied if the chapter has them. Its other files belong to the lesson.
+var lockGoFiles = []string{"lock.go", "storage.go", "lock_test.go", "lease_test.go"}
+
+func lockGoBundle(r *repo.Repo, dir string, dest destination, opts Options) (*bundle, error) {
+	code := gosource.Files{}
+	for _, name := range lockGoFiles {
+		file := r.Path(dir + "/" + name)
+		if !exists(file) {
+			continue
+		}
+		text, err := gosource.ReadText(file)
+		if err != nil {
+			return nil, err
+		}
+		code[name] = courseRemarks.Replace(text)
+	}
+	oldName := gosource.PackageName(code["lock.go"])
+	newName := cmp.Or(opts.Package, dest.packageName(), oldName)
+	for name, text := range code {
+		if !isCode(name) {
+			code[name] = needsSynctest + importAsLock(text, oldName, newName, dest.importPath())
+		}
+	}
+
+	b, err := newBundle(r, dir, code, newName)
+	if err != nil {
+		return nil, err
+	}
+	b.dependencies = lockGoDependencies(dest.goMod)
+	if !goLineAtLeast(dest.goMod, "1.25") {
+		b.advice += "A Go 1.24 toolchain builds the lock, but leaves out its tests: they need 1.25.\n"
+	}
+	b.advice += "docs/lifting.md shows how to call the lock, and what to do before you deploy.\n"
+	return b, b.gofmt()
+}
+
+// courseRemarks removes from the comments what makes sense only in the course.
+var courseRemarks = strings.NewReplacer(
+	" Chapter 4 lifts that\n// limit.", "",
+	" Chapter 5 fixes that.", "",
+	" Chapter 6 avoids replicas.", "",
+	" Chapter 7 rejects that write.", "",
+	"chapter 4's lock", "a lock that renews its TTL",
+	", and a learner can stop", "",
+	"// A learner should still read ownerFor, which decides whether a call is nested.\n", "",
+	"//\n// On one Redis, acquireScript is the whole recipe: SET NX PX and INCR in one script.\n", "",
+	", so the same techniques work for any lock", "",
+	", nor be the one that the production lock uses", "",
+)
+
+// needsSynctest lets a test use testing/synctest in a module whose go line is 1.24.
+const needsSynctest = "//go:build go1.25\n\n"
+
+// importAsLock makes a test import the copy, and call it lock. The package's own name could be
+// shadowed by one of the test's variables, such as lease.
+func importAsLock(test, oldName, newName, importPath string) string {
+	test = regexp.MustCompile(`\b`+oldName+`\.([A-Z])`).ReplaceAllString(test, "lock.$1")
+	spec := strconv.Quote(importPath)
+	if newName != "lock" || path.Base(importPath) != "lock" {
+		spec = "lock " + spec
+	}
+	return regexp.MustCompile(`(?m)^\t`+oldName+` ".*"$`).ReplaceAllLiteralString(test, "\t"+spec)
+}

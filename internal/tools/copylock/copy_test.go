@@ -1,0 +1,117 @@
+package copylock
+
+import (
+	"cmp"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/tools/gosource"
+	"example.com/redislock/internal/tools/repo/repotest"
+)
+
+// copy copies a lock.go, by default chapter 04's, and returns what was printed.
+func (f *fixture) copy(opts Options) (string, error) {
+	opts.Lock = cmp.Or(opts.Lock, "04")
+	opts.Dest = f.dest
+	var out strings.Builder
+	err := Copy(f.repo, opts, &out)
+	return out.String(), err
+}
+
+func (f *fixture) mustCopy(opts Options) string {
+	f.t.Helper()
+	out, err := f.copy(opts)
+	require.NoError(f.t, err)
+	return out
+}
+
+func TestCopyHasTheLockItsTestsAndTheLicence(t *testing.T) {
+	for lock, want := range map[string][]string{
+		"03": {"lock.go", "lock_test.go"},
+		"04": {"lease_test.go", "lock.go", "lock_test.go"},
+		"07": {"lease_test.go", "lock.go", "lock_test.go", "storage.go"},
+	} {
+		f := newRealFixture(t)
+		f.mustCopy(Options{Lock: lock, Package: "lease"})
+		files, err := gosource.ReadTree(f.dest, ".go")
+		require.NoError(t, err)
+		assert.Equal(t, want, files.Names())
+		assert.FileExists(t, f.path(licenseFile))
+		assert.Contains(t, files["lock_test.go"], "\n//go:build go1.25\n")
+		assert.Contains(t, files["lock_test.go"], "\tlock \"example.com/shop/internal/lock\"\n")
+	}
+}
+
+// If this fails after a comment has been reworded, update courseRemarks.
+func TestCopyHasTheSameCodeAndDoesNotMentionTheCourse(t *testing.T) {
+	const course = `(?i)chapter|learner|lesson|exercise|production|redislock|lock 0\d|recipe`
+	for _, ch := range repotest.Real(t).Chapters[2:] {
+		f := newRealFixture(t)
+		f.mustCopy(Options{Lock: ch.Number})
+		original := repotest.ReadFile(t, f.repo.Path(ch.Dir+"/lock.go"))
+		assert.Equal(t, tokens(original), tokens(f.read("lock.go")))
+
+		files, err := gosource.ReadTree(f.dest, ".go")
+		require.NoError(t, err)
+		for name, text := range files {
+			for _, line := range gosource.Lines(text)[1:] { // The first line gives the origin.
+				assert.NotRegexp(t, course, line, "%s/%s", ch.Dir, name)
+			}
+		}
+	}
+}
+
+func TestCopyUpgradesOnlyWhatItNeeds(t *testing.T) {
+	f := newRealFixture(t)
+	f.write(goModFile, `module shop
+go 1.22
+require github.com/redis/go-redis/v9 v9.5.1
+require github.com/alicebob/miniredis/v2 v2.23.0
+require github.com/stretchr/testify v1.8.4
+`)
+	out := f.mustCopy(Options{})
+	assert.Contains(t, out, `Changed your go.mod:
+  upgraded github.com/redis/go-redis/v9 v9.5.1 => v9.7.3
+  raised the go line to 1.24
+
+`)
+	assert.NotContains(t, out, "Redis Cloud")
+}
+
+func TestCopyLeavesTheUsersPackageAloneWithoutForce(t *testing.T) {
+	const own = "package lock\n\nfunc TryLock() {}\n"
+	for name, want := range map[string]string{
+		"lock.go":  "You wrote or edited:\n  lock.go\n",
+		"mutex.go": "mutex.go and lock.go both declare lock.TryLock",
+	} {
+		f := newRealFixture(t)
+		f.write(name, own)
+		_, err := f.copy(Options{})
+		assert.ErrorContains(t, err, want)
+		assert.Equal(t, own, f.read(name))
+		assert.NoFileExists(t, f.path(licenseFile))
+		assert.Equal(t, "module example.com/shop\n", f.read(goModFile))
+	}
+}
+
+func TestCopyRejectsInvalidOptions(t *testing.T) {
+	f := newRealFixture(t)
+	for want, opts := range map[string]Options{
+		"make copy CH=04 DEST=":          {Lock: "04"},
+		"name a chapter":                 {Dest: f.dest},
+		`no chapter "99"`:                {Lock: "99", Dest: f.dest},
+		"lock 02 is deliberately flawed": {Lock: "02", Dest: f.dest},
+		"make lift CH=fair":              {Lock: "fair", Dest: f.dest},
+		"only make lift takes WITH":      {Lock: "04", Dest: f.dest, With: "monitor"},
+		"not a valid package name":       {Lock: "04", Dest: f.dest, Package: "my-lock"},
+		"closing brace":                  {Lock: "07", Dest: f.dest, KeyPrefix: new("{shop}:")},
+	} {
+		assert.ErrorContains(t, Copy(f.repo, opts, io.Discard), want)
+	}
+	assert.NoDirExists(t, f.dest)
+	assert.Equal(t, "module example.com/shop\n", f.read(goModFile))
+}
