@@ -36,14 +36,6 @@ func (idx *index) checkCommand(line string) error {
 	return idx.checkGoArgs(args)
 }
 
-// checkRunByCI checks that CI extracts the block of that name.
-func (idx *index) checkRunByCI(name string) error {
-	if !strings.Contains(idx.ciScript, "$(page_commands "+name+")") {
-		return fmt.Errorf("CI does not run the block %s", name)
-	}
-	return nil
-}
-
 var quoted = regexp.MustCompile(`"[^"]*"`)
 
 func (idx *index) checkMakeArgs(args string) error {

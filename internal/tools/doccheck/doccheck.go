@@ -41,8 +41,6 @@ var (
 	generatedBlock  = regexp.MustCompile(`(?ms)^<!-- gen:.*?^<!-- /gen -->$`)
 	notRunBlock     = regexp.MustCompile(
 		"(?ms)^ *<!-- not run: \\S[^\n]* -->\n( *```.*?^ *```$|[^\n]*)")
-	// A block that .ci/run extracts from the page by its name, and runs.
-	runByCIBlock = regexp.MustCompile("(?ms)^<!-- run by CI: (\\w+) -->\n```.*?^```$")
 )
 
 // Parts of a page to check. Each pattern captures the text to check in its only group.
@@ -66,7 +64,7 @@ type problem struct {
 func (idx *index) checkPage(name, text string) []problem {
 	prose := without(text, codeBlock, inlineCode)
 	handwritten := without(text, generatedBlock, markdownExample)
-	runnable := without(handwritten, notRunBlock, runByCIBlock)
+	runnable := without(handwritten, notRunBlock)
 	checkLink := func(target string) error { return idx.checkLink(name, target) }
 
 	problems := slices.Concat(
@@ -74,7 +72,6 @@ func (idx *index) checkPage(name, text string) []problem {
 		scan(prose, referenceLink, checkLink),
 		scan(prose, htmlLink, checkLink),
 		scan(handwritten, goBlock, func(string) error { return errPastedCode }),
-		scan(handwritten, runByCIBlock, idx.checkRunByCI),
 		scan(runnable, shellBlock, idx.checkCommand),
 		scan(without(runnable, shellBlock), inlineCommand, idx.checkCommand),
 		// Commands are skipped here because a -run pattern need not be a full test name.

@@ -26,7 +26,7 @@ func checkText(t *testing.T, text string) error {
 		"02-two/a_test.go":    "func ExampleNew()\nfunc BenchmarkNew()\nfunc TestLateDel()\n",
 		"contract.go":         `var name = "R4_expired"`,
 		"Makefile":            "test:\n\tgo test ./...\n",
-		".ci/run":             "gofmt -l docs\n$(page_commands copy)\n",
+		".ci/run":             "gofmt -l docs\n",
 		"_ignored/x.md":       "[a](nowhere)",
 	}))
 }
@@ -47,7 +47,6 @@ func TestValidPages(t *testing.T) {
 		"```sh\ngo test -run=LateDel/x -bench New ./...\ngo test -run - -bench=New ./02-two\n```",
 		"`go run ./02-two x`",
 		"<!-- not run: it is for your module -->\n```sh\ngo get x\n```\n",
-		"<!-- run by CI: copy -->\n```sh\ncp a b\n```\n",
 		"<!-- not run: it does not exist yet -->\n`make cake`\n",
 		"<!-- gen:code 02-two#New -->\n```go\nfunc TestNone()\n```\n<!-- /gen -->\n",
 		"````text\n```go\n````\n",
@@ -90,7 +89,6 @@ func TestInvalidPages(t *testing.T) {
 		{"<!-- not run: -->\n```sh\ngo get x\n```", ":3: go get x: not run by CI"},
 		{"<!-- not run: y -->\n\n```sh\ngo get\n```", ":4: go get: not run by CI"},
 		{"<!-- not run: y -->\n```sh\nx\n```\n```sh\nz\n```", ":6: z: not run by CI"},
-		{"<!-- run by CI: move -->\n```sh\nmv a b\n```", ":1: CI does not run the block move"},
 
 		{"a\n```go\nx := 1\n```", "docs/x.md:2: pasted Go code"},
 	} {

@@ -1,0 +1,151 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154 # .ci/run and lib.sh set the variables
+# The steps of ".ci/run lift", which copy the locks into other modules as a user would.
+set -euo pipefail
+
+# make copy and make lift upgrade these to the oldest versions that they accept.
+outdated=(
+  'github.com/redis/go-redis/v9 v9.0.5'
+  'github.com/alicebob/miniredis/v2 v2.14.1'
+  'github.com/stretchr/testify v1.3.0'
+)
+
+# build_small_locks VERSION copies each chapter's lock into a module that requires only go-redis.
+build_small_locks() (
+  module=$scratch/small-$1
+  for file in 0[1-9]-*/lock.go 0[1-9]-*/storage.go; do
+    install -D "$file" "$module/$file"
+  done
+  cd "$module"
+  printf '%s\n' 'module shop' "go $oldest_go" >go.mod
+  users_go get "github.com/redis/go-redis/v9@$1"
+  check_copy
+)
+
+# copy_each_lock MODULE runs make copy for each chapter, with a variety of key prefixes.
+copy_each_lock() {
+  copy_lock "$1" 03 ''
+  copy_lock "$1" 04 shop/locks:
+  copy_lock "$1" 05 lock:
+  copy_lock "$1" 06 lock:
+  copy_lock "$1" 07 shop/locks:
+}
+
+# copy_lock MODULE CHAPTER PREFIX names the package after one of its tests' variables.
+copy_lock() {
+  local dest=$1/internal/lock$2
+  make copy CH="$2" DEST="$dest" PKG=lease KEY_PREFIX="$3" >"$scratch/report"
+  grep -qx 'package lease' "$dest/lock.go"
+  grep -qF "\"$3\"" "$dest/lock.go"
+}
+
+# run_copied_tests fails if a package has no tests, as when a build constraint leaves them out.
+run_copied_tests() {
+  test -z "$(gofmt -l internal)"
+  go vet ./...
+  go test ./... | tee test.log
+  [ "$(grep -c '^ok' test.log)" -eq "$(go list ./... | wc -l)" ]
+}
+
+# test_copies VERSION copies each lock.go into a module that already requires that go-redis.
+test_copies() (
+  module=$(new_module "$oldest_go" "github.com/redis/go-redis/v9 $1")
+  copy_each_lock "$module"
+  cd "$module"
+  check_copy
+  run_copied_tests
+  [ "$(pinned_go_redis .)" = "$1" ]
+)
+
+test_copies_in_outdated_module() (
+  module=$(new_module 1.22 "${outdated[@]}")
+  go mod download -C "$module" all
+  go mod vendor -C "$module"
+  copy_each_lock "$module"
+  make copy CH=04 DEST="$module/internal/odd" KEY_PREFIX='{a b}"\:' >"$scratch/report"
+  cd "$module"
+  grep '^  go ' "$scratch/report" | sh -ex # the printed commands
+  check_copy
+  run_copied_tests
+  [ "$(pinned_go_redis .)" = "$oldest_go_redis_for_lock_go" ]
+)
+
+test_copies_in_new_module() (
+  module=$(new_module 1.26)
+  copy_each_lock "$module"
+  make lift CH=04 DEST="$module/internal/production"
+  cd "$module"
+  go mod tidy
+  run_copied_tests
+  [ "$(pinned_go_redis .)" = v9.24.1 ]
+)
+
+# new_module GO_LINE [REQUIREMENT...] prints the directory of a new module.
+new_module() {
+  local dir
+  dir=$(mktemp -d "$scratch/module.XXXXXX")
+  printf '%s\n' 'module example.org/shop' "go $1" 'require (' "${@:2}" ')' >"$dir/go.mod"
+  echo "$dir"
+}
+
+# users_go is the go command of a user who has copied a lock.
+users_go() {
+  "${OLDEST_GO:-go}" "$@"
+}
+
+# check_copy fails if the module in the current directory needs a newer Go than the oldest. The go
+# line sets the language version, and makes go vet report newer parts of the standard library.
+check_copy() {
+  local version
+  users_go mod tidy
+  version=$(users_go list -m -f '{{.GoVersion}}')
+  if [ "${version%.0}" != "$oldest_go" ]; then
+    echo "a dependency raised the go line from $oldest_go to $version"
+    return 1
+  fi
+  users_go vet ./...
+}
+
+test_lifted_locks() {
+  local dir
+  trap stop_redis_servers EXIT
+  start_redis_servers 3
+  test_lifted_lock 03 '' 'github.com/redis/go-redis/v9 v9.22.0' # brings in testify v1.3.0
+  test_lifted_lock fair ''
+  for dir in 0[4-9]-*; do
+    test_lifted_lock "${dir%%-*}" monitor
+  done
+  for dir in 0[3-9]-* fair; do
+    test_lifted_lock "${dir%%-*}" '' "${outdated[@]}"
+  done
+  test_lifted_lock 04 monitor "${outdated[@]}" 'github.com/prometheus/client_golang v1.0.0'
+}
+
+# test_lifted_lock CHAPTER WITH [REQUIREMENT...] lifts a lock into a module, tidies it and tests it.
+test_lifted_lock() (
+  module=$(new_module "$oldest_go" "${@:3}")
+  make lift CH="$1" DEST="$module/lock" PKG=lock WITH="$2"
+  if make lift CH="$1" DEST="$module/lock" PKG=lock 2>"$scratch/errors"; then
+    echo 'make lift overwrote existing files'
+    return 1
+  fi
+  grep 'These files already exist' "$scratch/errors"
+
+  case $1 in
+    06 | 07) REDIS_ADDR=$(IFS=, && echo "${redis_addrs[*]}") ;;
+    *) REDIS_ADDR=${redis_addrs[0]} ;;
+  esac
+  export REDIS_ADDR
+  cd "$module"
+  check_copy
+  test -z "$(gofmt -l .)"
+  if ! users_go test -vet=off -count=1 -v ./... >test.log 2>&1; then
+    cat test.log
+    return 1
+  fi
+  # Both the smoke test on real servers and the copied tests on miniredis must have run.
+  grep -e '^--- PASS: TestLock ' test.log
+  passes=$(grep -c -e '^--- PASS' test.log)
+  echo "$passes tests ran"
+  [ "$passes" -gt 1 ]
+)
