@@ -30,7 +30,10 @@ func moduleCommands(moduleRoot string) []string {
 }
 
 func workspaceCommands(workspace, moduleRoot string) []string {
-	commands := []string{"go mod tidy", "go work use"} // The second raises go.work's own go line.
+	commands := []string{
+		"go mod tidy -e", // It cannot download the workspace's unpublished modules.
+		"go work use",    // This raises go.work's own go line.
+	}
 	if isVendored(workspace) {
 		commands = append(commands, "go work vendor")
 	}

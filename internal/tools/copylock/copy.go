@@ -16,6 +16,12 @@ import (
 
 const copyExample = "For example:\n  make copy CH=04 DEST=../shop/lock PKG=lock"
 
+const copyAdvice = `The tests are left out if "go version" prints 1.24. The lock still builds.
+docs/lifting.md shows how to call it, and what to do before you deploy.
+
+A lock named "invoice" has the Redis key %q.
+`
+
 // Copy copies a chapter's lock.go.
 func Copy(r *repo.Repo, opts Options, out io.Writer) error {
 	if opts.Lock == "" || opts.Dest == "" {
@@ -36,15 +42,19 @@ func Copy(r *repo.Repo, opts Options, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	prefix := choosePrefix(dest, opts)
+	prefix, err := choosePrefix(dest, opts)
+	if err != nil {
+		return err
+	}
 	if err := b.setPrefix(prefix); err != nil {
 		return err
 	}
+	b.advice = fmt.Sprintf(copyAdvice, prefix+"invoice")
 	p, err := newPlan(dest, b)
 	if err != nil {
 		return err
 	}
-	p.keyWarning = prefixWarning(p, prefix)
+	p.keyWarning = prefixWarning(p, prefix, copyRemedy)
 	if (len(p.existing) > 0 || len(p.conflicts) > 0) && !opts.Force {
 		return p.needsForceError()
 	}
@@ -92,20 +102,17 @@ func lockGoBundle(r *repo.Repo, dir string, dest destination, opts Options) (*bu
 		return nil, err
 	}
 	b.dependencies = lockGoDependencies(dest.goMod)
-	if !goLineAtLeast(dest.goMod, "1.25") {
-		b.advice += "A Go 1.24 toolchain builds the lock, but leaves out its tests: they need 1.25.\n"
-	}
-	b.advice += "docs/lifting.md shows how to call the lock, and what to do before you deploy.\n"
 	return b, b.gofmt()
 }
 
 // courseRemarks removes from the comments what makes sense only in the course.
 var courseRemarks = strings.NewReplacer(
 	" Chapter 4 lifts that\n// limit.", "",
-	" Chapter 5 fixes that.", "",
+	"A nested call waits for its own lock. Chapter 5 fixes that.",
+	"It is not reentrant: a nested call waits for its own lock.",
 	" Chapter 6 avoids replicas.", "",
 	" Chapter 7 rejects that write.", "",
-	"chapter 4's lock", "a lock that renews its TTL",
+	"chapter 4's lock", "a self-renewing lock",
 	", and a learner can stop", "",
 	"// A learner should still read ownerFor, which decides whether a call is nested.\n", "",
 	"//\n// On one Redis, acquireScript is the whole recipe: SET NX PX and INCR in one script.\n", "",

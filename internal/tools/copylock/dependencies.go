@@ -57,26 +57,28 @@ func goLineFor(goRedis string) string {
 }
 
 const handoffWarning = `
-On Redis Cloud or Redis Enterprise, go-redis %s can admit two holders. There,
-use v9.24 or later, or set MaintNotificationsConfig's mode to ModeDisabled.
+On Redis Cloud or Enterprise, go-redis %s can admit two holders. There, use
+v9.24+ (needs Go 1.26), or set MaintNotificationsConfig's mode to ModeDisabled.
 `
 
-const replacedWarning = `
-WARNING: your go.mod replaces go-redis, and some versions can admit two holders.
-Look up the replacement under "go-redis versions" in docs/production.md.
+const overrideWarning = `
+Your go.work or a replace directive may select another go-redis, and some are
+unsafe. After the commands below, run "go list -m ` + goRedisPath + `",
+and look up the result under "go-redis versions" in docs/production.md.
 `
 
 // replacesGoRedis matches the text of a go.mod, because ParseLax skips replace directives.
 var replacesGoRedis = regexp.MustCompile(`(?m)^(replace |\t)` + goRedisPath + ` (\S+ )?=>`)
 
 // goRedisWarning returns "" unless the go-redis of an updated go.mod may mix up replies.
-func goRedisWarning(goMod *modfile.File) string {
-	if replacesGoRedis.Match(modfile.Format(goMod.Syntax)) {
-		return replacedWarning
-	}
-	version := requirements(goMod)[goRedisPath].Mod.Version
+func goRedisWarning(dest destination) (warning string) {
+	version := requirements(dest.goMod)[goRedisPath].Mod.Version
 	if semver.Compare(version, "v9.16.0") >= 0 && semver.Compare(version, "v9.24.0") < 0 {
-		return fmt.Sprintf(handoffWarning, semver.MajorMinor(version))
+		warning += fmt.Sprintf(handoffWarning, semver.MajorMinor(version))
 	}
-	return ""
+	replaced := replacesGoRedis.Match(modfile.Format(dest.goMod.Syntax))
+	if replaced || enclosingWorkspace(dest.moduleRoot) != "" {
+		warning += overrideWarning
+	}
+	return warning
 }

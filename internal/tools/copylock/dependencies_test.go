@@ -128,8 +128,13 @@ func TestGoRedisThatMixesUpRepliesIsReported(t *testing.T) {
 	}
 }
 
-func TestReplacedGoRedisIsReported(t *testing.T) {
-	f := newFixture(t)
-	f.write(goModFile, "module shop\nreplace github.com/redis/go-redis/v9 => ../fork")
-	assert.Contains(t, f.mustLift(Options{}), "your go.mod replaces go-redis")
+func TestGoRedisThatMayBeOverriddenIsReported(t *testing.T) {
+	for file, text := range map[string]string{
+		goModFile:       "module shop\nreplace github.com/redis/go-redis/v9 => ../fork",
+		"../../go.work": "use .\nuse ./other\n",
+	} {
+		f := newFixture(t)
+		f.write(file, text)
+		assert.Contains(t, f.mustLift(Options{}), "go list -m github.com/redis/go-redis/v9")
+	}
 }

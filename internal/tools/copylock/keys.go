@@ -10,13 +10,11 @@ import (
 	"example.com/redislock/internal/tools/gosource"
 )
 
-const customKeysWarning = `
-WARNING: this update changes the Redis keys, because your copy has its own key
-prefix or an edited redisKey, and the new code does not. Before you deploy:
-  - If you only replaced "lock:", pass your prefix to every call of New, as in
-    New(rdb, WithKeyPrefix("shop:")).
-  - Otherwise, repeat your edit in the new code.
-` + twoHolders
+// Every release of a production lock, or of a lock.go, contains its marker.
+const (
+	productionMarker = `*Locker) TryLock(`
+	lockGoMarker     = `(released bool, err error)` // the results of Release
+)
 
 // keyCode lists the code with which any release has named its keys. A package that contains the
 // marker uses the default keys only if it also contains one of the originals.
@@ -24,7 +22,7 @@ var keyCode = []struct {
 	marker    string
 	originals []string
 }{
-	{`*Locker) TryLock(`, []string{
+	{productionMarker, []string{
 		`func redisKey(key string) string { return "lock:" + key }`,
 		`redisKey(name string) string { return l.opts.keyPrefix + name }`,
 	}},
@@ -33,28 +31,26 @@ var keyCode = []struct {
 	{`queuePrefix`, []string{`queuePrefix = "queue:"`}},
 	{`entriesPrefix`, []string{`entriesPrefix = "places:"`}},
 
-	// A production lock can replace a lock.go.
-	{`var ErrLost = errors.New("lock lost")`, []string{
-		`key := "lock:" + name`,
-		`key, token := "lock:"+name,`,
-	}},
-
 	// 9324c4e and e31c5a0 had no constants for these prefixes.
 	{`func countKey(`, []string{`return "fence:{" + lock + "}"`}},
 	{`func withQueue(`, []string{`beside("queue:", key)), any(beside("places:", key)`}},
 }
 
-// hasCustomKeys reports whether files contain a lock whose key code has been edited.
+// hasCustomKeys reports whether files contain a production lock whose key code has been edited.
 func hasCustomKeys(files gosource.Files) bool {
-	var code strings.Builder
-	for name, text := range files {
-		if isCode(name) {
-			code.WriteString(tokens(text))
-		}
-	}
-	contains := func(part string) bool { return strings.Contains(code.String(), tokens(part)) }
+	contains := func(part string) bool { return containsCode(files, part) }
 	for _, c := range keyCode {
 		if contains(c.marker) && !slices.ContainsFunc(c.originals, contains) {
+			return true
+		}
+	}
+	return false
+}
+
+// containsCode reports whether a file other than a test contains part, in any layout.
+func containsCode(files gosource.Files, part string) bool {
+	for name, text := range files {
+		if isCode(name) && strings.Contains(tokens(text), tokens(part)) {
 			return true
 		}
 	}

@@ -29,6 +29,12 @@ func isLegacyFile(name, text string) bool {
 	return legacyManifest[name] != nil && legacyOrigin.MatchString(text)
 }
 
+// isLeaseTest recognises lock.go's lease_test.go in a copy that was made by hand, and so has no
+// manifest. It does not compile with a lock that has no Lease.
+func isLeaseTest(name, text string) bool {
+	return name == "lease_test.go" && strings.Contains(text, "func TestLeaseReportsALoss(")
+}
+
 // normalizeLegacy removes what differs between copies: the commit, package name and location.
 func normalizeLegacy(text string, dest destination) string {
 	text = gosource.RenamePackage(text, "PACKAGE")

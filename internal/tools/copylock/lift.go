@@ -14,11 +14,6 @@ import (
 
 const liftExample = "For example:\n  make lift CH=04 DEST=../shop/lock PKG=lock"
 
-const ignoredPrefixWarning = `
-WARNING: make lift ignores KEY_PREFIX. A production lock has the prefix "lock:",
-unless you pass WithKeyPrefix(%q) to New.
-`
-
 // Lift copies a production lock.
 func Lift(r *repo.Repo, opts Options, out io.Writer) error {
 	if opts.Dest == "" {
@@ -43,9 +38,7 @@ func Lift(r *repo.Repo, opts Options, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if len(p.existing) > 0 && hasCustomKeys(dest.goFiles()) && !hasCustomKeys(b.files) {
-		p.keyWarning = customKeysWarning
-	}
+	p.keyWarning = liftKeyWarning(p)
 	if opts.KeyPrefix != nil {
 		p.keyWarning += fmt.Sprintf(ignoredPrefixWarning, *opts.KeyPrefix)
 	}

@@ -50,7 +50,7 @@ func newPlan(dest destination, b *bundle) (*plan, error) {
 		p.toBackUp = append(p.toBackUp, manifestFile)
 	}
 
-	names := slices.Concat(b.files.Names(), previous.names(), legacyManifest.names())
+	names := slices.Concat(b.files.Names(), previous.names(), legacyManifest.names(), lockGoFiles)
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		if strings.HasPrefix(name, "monitor/") && !b.withMonitor {
@@ -76,7 +76,7 @@ func (p *plan) classify(name string, previous manifest) error {
 		return err
 	}
 	_, replaced := p.bundle.files[name]
-	wasCopied := previous[name] != nil || isLegacyFile(name, text)
+	wasCopied := previous[name] != nil || isLegacyFile(name, text) || isLeaseTest(name, text)
 	if !replaced && !wasCopied {
 		return nil // the user's own file, and not in the way
 	}

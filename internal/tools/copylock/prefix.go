@@ -2,6 +2,7 @@ package copylock
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,15 +14,22 @@ import (
 
 const defaultPrefix = "lock:"
 
+var errPrefixNeeded = errors.New("nothing was changed, because your copy's key prefix " +
+	"could not be read: repeat the command with KEY_PREFIX set to that prefix")
+
 // choosePrefix keeps the prefix of an earlier copy, unless KEY_PREFIX is set.
-func choosePrefix(dest destination, opts Options) string {
+func choosePrefix(dest destination, opts Options) (string, error) {
 	if opts.KeyPrefix != nil {
-		return *opts.KeyPrefix
+		return *opts.KeyPrefix, nil
 	}
-	if previous, ok := readPrefix(dest.goFiles()); ok {
-		return previous
+	files := dest.goFiles()
+	if previous, ok := readPrefix(files); ok {
+		return previous, nil
 	}
-	return defaultPrefix
+	if opts.Force && containsCode(files, lockGoMarker) {
+		return "", errPrefixNeeded
+	}
+	return defaultPrefix, nil
 }
 
 // setPrefix edits the key prefix of lock.go, and the key that its tests expect.
@@ -30,15 +38,18 @@ func (b *bundle) setPrefix(prefix string) error {
 		return fmt.Errorf("this lock cannot have the key prefix %q: with a closing brace, "+
 			"a key and its fencing counter would be in different Redis Cluster slots", prefix)
 	}
-	for file, lockName := range map[string]string{"lock.go": "", "lock_test.go": "order:1"} {
-		oldKey, newKey := strconv.Quote(defaultPrefix+lockName), strconv.Quote(prefix+lockName)
-		if strings.Count(b.files[file], oldKey) != 1 {
-			return fmt.Errorf("cannot set the key prefix: %s/%s must contain %s exactly once",
-				b.sourceDir, file, oldKey)
-		}
-		b.files[file] = strings.Replace(b.files[file], oldKey, newKey, 1)
+	return errors.Join(
+		b.replaceString("lock.go", defaultPrefix, prefix),
+		b.replaceString("lock_test.go", defaultPrefix+"order:1", prefix+"order:1"),
+	)
+}
+
+// replaceString changes the value of a string literal that occurs once in a file.
+func (b *bundle) replaceString(file, from, to string) error {
+	if strings.Count(b.files[file], strconv.Quote(from)) != 1 {
+		return fmt.Errorf("%s/%s must contain %q exactly once", b.sourceDir, file, from)
 	}
-	b.advice += fmt.Sprintf("\nA lock named \"invoice\" has the Redis key %q.\n", prefix+"invoice")
+	b.files[file] = strings.Replace(b.files[file], strconv.Quote(from), strconv.Quote(to), 1)
 	return nil
 }
 
@@ -51,56 +62,29 @@ var keyStatement = regexp.MustCompile(
 
 // readPrefix returns the key prefix of the lock.go among files, even if it was copied by hand.
 func readPrefix(files gosource.Files) (prefix string, ok bool) {
-	decls, _ := files.Decls() // After a syntax error, the prefix is unknown.
-	var matches [][]string
-	for _, d := range decls {
-		if isCode(d.File) && (d.Name == "TryLock" || d.Name == "Do") {
-			matches = append(matches, keyStatement.FindAllStringSubmatch(d.String(), -1)...)
+	var literals []string
+	for name, text := range files {
+		if isCode(name) {
+			literals = append(literals, prefixLiterals(text)...)
 		}
 	}
-	if len(matches) != 1 {
+	if len(slices.Compact(literals)) != 1 { // There is none, or they disagree.
 		return "", false
 	}
-	prefix, err := strconv.Unquote(cmp.Or(matches[0][1], `""`))
+	prefix, err := strconv.Unquote(literals[0])
 	return prefix, err == nil
 }
 
-const (
-	twoHolders = "With different keys, an old and a new process can both acquire the same lock.\n"
-
-	newPrefixWarning = `
-WARNING: this update changes the key prefix from %q to %q.
-To keep your keys, run the command with FORCE=1 and KEY_PREFIX set to the old
-prefix. To change them safely, see "Changing the key" in docs/migrating.md.
-` + twoHolders
-
-	unknownPrefixWarning = `
-WARNING: this update may change the Redis keys. The new prefix is %q, and
-your old lock's prefix could not be read. Compare their keys before you deploy.
-If the prefixes differ, run the command with FORCE=1 and KEY_PREFIX set to yours.
-` + twoHolders
-
-	editedCodeWarning = `
-WARNING: this update may change the Redis keys, because it replaces code that you
-wrote or edited. The prefix stays %q. If you changed the keys in any other
-way, repeat that edit in the new code before you deploy.
-` + twoHolders
-)
-
-// prefixWarning returns "" if the plan replaces no lock, or an unedited one with the same prefix.
-func prefixWarning(p *plan, prefix string) string {
-	if !slices.ContainsFunc(p.existing, isCode) && len(p.conflicts) == 0 {
-		return ""
+// prefixLiterals returns the quoted prefixes in a file's TryLock and Do.
+func prefixLiterals(text string) (literals []string) {
+	decls, _ := gosource.Files{"": text}.Decls() // After a syntax error, the prefix is unknown.
+	for _, d := range decls {
+		if d.Name != "TryLock" && d.Name != "Do" {
+			continue
+		}
+		for _, match := range keyStatement.FindAllStringSubmatch(d.String(), -1) {
+			literals = append(literals, cmp.Or(match[1], `""`))
+		}
 	}
-	previous, known := readPrefix(p.dest.goFiles())
-	switch {
-	case !known:
-		return fmt.Sprintf(unknownPrefixWarning, prefix)
-	case previous != prefix:
-		return fmt.Sprintf(newPrefixWarning, previous, prefix)
-	case slices.ContainsFunc(p.toBackUp, isCode) || len(p.conflicts) > 0:
-		return fmt.Sprintf(editedCodeWarning, prefix)
-	default:
-		return ""
-	}
+	return literals
 }

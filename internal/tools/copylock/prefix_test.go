@@ -10,7 +10,10 @@ import (
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
-const keysMayChange = "this update may change the Redis keys"
+const (
+	keysMayChange  = "this update may change the Redis keys"
+	checkYourEdits = "If you changed the keys in any other way"
+)
 
 func TestDefaultPrefix(t *testing.T) {
 	out := newRealFixture(t).mustCopy(Options{})
@@ -20,7 +23,11 @@ func TestDefaultPrefix(t *testing.T) {
 
 func TestPrefixArrivesUnchangedAndSurvivesAnUpdate(t *testing.T) {
 	for lock, prefix := range map[string]string{
-		"03": "", "04": `watchdog.A "b" \c $1 %s`, "05": "{shop}:", "06": "Chapter 1 é.\n", "07": "lock:a:",
+		"03": "",
+		"04": `watchdog.A "b" \c $1 %s`,
+		"05": "{shop}:",
+		"06": "Chapter 1 é.\n",
+		"07": "lock:a:",
 	} {
 		f := newRealFixture(t)
 		for _, opts := range []Options{{Lock: lock, KeyPrefix: &prefix}, {Lock: lock, Force: true}} {
@@ -47,28 +54,54 @@ func TestNewPrefixIsAnnounced(t *testing.T) {
 	}
 }
 
-func TestHandMadeCopyNeverChangesItsKeysSilently(t *testing.T) {
-	const kept, unknown = "The prefix stays", "prefix could not be read"
-	for _, tc := range []struct{ key, wantPrefix, wantReason string }{
-		{`"shop:"+name`, "shop:", kept},
-		{"`shop:` + name", "shop:", kept},
-		{`name`, "", kept},
-		{`prefix+name`, "lock:", unknown},
-		{`"shop:"+name+":v2"`, "lock:", unknown},
-		{"\n<<<<<<< HEAD\n", "lock:", unknown},
-	} {
-		f := newRealFixture(t)
-		f.write("lock.go", repotest.ReadFile(t, f.repo.Path("04-watchdog/lock.go")))
-		f.edit("lock.go", `"lock:"+name`, tc.key)
+// newHandMadeCopy returns a copy of chapter 04's lock.go with another expression for the key.
+func newHandMadeCopy(t *testing.T, key string) *fixture {
+	f := newRealFixture(t)
+	f.write("lock.go", repotest.ReadFile(t, f.repo.Path("04-watchdog/lock.go")))
+	f.edit("lock.go", `"lock:"+name`, key)
+	return f
+}
+
+func TestHandMadeCopyKeepsItsPrefix(t *testing.T) {
+	for key, prefix := range map[string]string{`"a:"+name`: "a:", "`b:` + name": "b:", `name`: ""} {
+		f := newHandMadeCopy(t, key)
+		f.write("unfinished.go", "package watchdog\n\nfunc x( {")
 		edited := f.read("lock.go")
 
-		_, err := f.copy(Options{})
-		assert.ErrorContains(t, err, keysMayChange, tc)
-		out := f.mustCopy(Options{Force: true})
-		assert.Contains(t, out, keysMayChange, tc)
-		assert.Contains(t, out, tc.wantReason, tc)
-		assert.Contains(t, f.read("lock.go"), strconv.Quote(tc.wantPrefix)+"+name", tc)
+		assert.Contains(t, f.mustCopy(Options{Force: true}), checkYourEdits)
+		assert.Contains(t, f.read("lock.go"), strconv.Quote(prefix)+"+name")
 		assert.Equal(t, edited, f.read("_lift-backup/1/lock.go"))
+	}
+}
+
+func TestUnreadablePrefixMustBeGiven(t *testing.T) {
+	for _, key := range []string{`prefix+name`, `"shop:"+name+":v2"`, "\n<<<<<<< HEAD\n"} {
+		f := newHandMadeCopy(t, key)
+		_, err := f.copy(Options{Force: true})
+		assert.ErrorIs(t, err, errPrefixNeeded)
+		assert.Contains(t, f.read("lock.go"), key)
+		assert.Contains(t, f.mustCopy(Options{Force: true, KeyPrefix: new("shop:")}), keysMayChange)
+	}
+}
+
+func TestReplacingTheUsersOwnLockWarnsAboutTheKeys(t *testing.T) {
+	f := newRealFixture(t)
+	f.write("lock.go", "package mine\n")
+	assert.Contains(t, f.mustCopy(Options{Force: true}), keysMayChange)
+	assert.Equal(t, "package mine\n", f.read("_lift-backup/1/lock.go"))
+}
+
+func TestLiftOverAHandMadeCopy(t *testing.T) {
+	for key, want := range map[string]string{
+		`"shop:"+name`:       `from "shop:" to "lock:"`,
+		`"lock:"+name+":v2"`: keysMayChange,
+		`"lock:"+name`:       checkYourEdits,
+	} {
+		f := newHandMadeCopy(t, key)
+		f.write("lease_test.go", repotest.ReadFile(t, f.repo.Path("04-watchdog/lease_test.go")))
+		assert.Contains(t, f.mustLift(Options{Force: true}), want)
+		assert.NoFileExists(t, f.path("lease_test.go"), "it would no longer compile")
+		assert.FileExists(t, f.path("_lift-backup/1/lease_test.go"))
 	}
 }
 
@@ -84,7 +117,7 @@ func TestSwitchingBetweenCopyAndLiftWarnsAboutTheKeys(t *testing.T) {
 	for _, lock := range []string{"03", "04", "05", "06", "07"} {
 		f := newRealFixture(t)
 		f.mustCopy(Options{Lock: lock, KeyPrefix: new("shop:")})
-		assert.Contains(t, f.mustLift(Options{Force: true}), keyChanges)
+		assert.Regexp(t, `(?s)from "shop:".*WithKeyPrefix`, f.mustLift(Options{Force: true}))
 		// The production lock's callers may have passed WithKeyPrefix.
 		assert.Contains(t, f.mustCopy(Options{Lock: lock, Force: true}), keysMayChange)
 		assert.NotContains(t, f.mustLift(Options{Force: true}), "WARNING")

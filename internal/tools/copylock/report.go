@@ -31,14 +31,14 @@ func printChanges(out io.Writer, p *plan) {
 	b := p.bundle
 	fmt.Fprintf(out, "Copied %s to %s as package %s:\n%s",
 		b.sourceDir, p.dest.path("."), b.packageName, fileList(b.files.Names()))
-	fmt.Fprintf(out, "Commit %s too: it lets an update detect your edits.\n", manifestFile)
+	fmt.Fprintf(out, "Commit them, and %s beside them: it lets an update detect your edits.\n", manifestFile)
 	if len(p.obsolete) > 0 {
 		fmt.Fprintf(out, "\nRemoved these files of the previous copy:\n%s", fileList(p.obsolete))
 	}
 	if len(p.toBackUp) > 0 {
 		fmt.Fprintf(out, "\nYou wrote or edited these files:\n%s", fileList(p.toBackUp))
 		fmt.Fprintf(out, "Your versions are saved in %s.\n", p.dest.path(p.backupDir))
-		fmt.Fprintln(out, "They are no longer part of the package: merge back what you need.")
+		fmt.Fprintln(out, "Merge back what you need, and then delete that directory.")
 	}
 	if exists(p.dest.path("monitor/alerts.yml")) && !b.withMonitor {
 		fmt.Fprintln(out, "\nThe monitor was left as it is. Only make lift WITH=monitor updates it.")
@@ -61,7 +61,7 @@ func printGoModChanges(out io.Writer, dest destination, changes []string) {
 	if len(changes) > 0 {
 		fmt.Fprintf(out, "\nChanged your go.mod:\n  %s\n", strings.Join(changes, "\n  "))
 	}
-	fmt.Fprint(out, goRedisWarning(dest.goMod))
+	fmt.Fprint(out, goRedisWarning(dest))
 }
 
 func printNextSteps(out io.Writer, dest destination, b *bundle) {
