@@ -31,7 +31,8 @@ func printChanges(out io.Writer, p *plan) {
 	b := p.bundle
 	fmt.Fprintf(out, "Copied %s to %s as package %s:\n%s",
 		b.sourceDir, p.dest.path("."), b.packageName, fileList(b.files.Names()))
-	fmt.Fprintf(out, "Commit them, and %s beside them: it lets an update detect your edits.\n", manifestFile)
+	fmt.Fprintf(out, "Commit them, and %s beside them: it lets an update detect your edits.\n",
+		manifestFile)
 	if len(p.obsolete) > 0 {
 		fmt.Fprintf(out, "\nRemoved these files of the previous copy:\n%s", fileList(p.obsolete))
 	}
