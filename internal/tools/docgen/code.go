@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/tools/gosource"
+	"example.com/redislock/internal/tools/textdiff"
 )
 
 // code shows a Go file, or declarations from a file or a package directory.
@@ -38,6 +39,23 @@ func (g *generator) code(_ page, args []string) (string, error) {
 		language = mode
 	}
 	return fence(language, strings.Join(excerpts, "\n\n")), nil
+}
+
+// diff shows the edits that turn one function's body into another's.
+func (g *generator) diff(_ page, args []string) (string, error) {
+	files, err := filesToSearch(g.repo.Path(args[0]), args[1])
+	if err != nil {
+		return "", err
+	}
+	before, err := excerpt(files, args[1], "body")
+	if err != nil {
+		return "", err
+	}
+	after, err := excerpt(files, args[2], "body")
+	if err != nil {
+		return "", err
+	}
+	return fence("diff", strings.TrimSuffix(textdiff.Compact(before, after), "\n")), nil
 }
 
 // filesToSearch reads a file or a package. It includes the package's tests only if the package

@@ -82,3 +82,26 @@ func TestCodeSelectionErrors(t *testing.T) {
 		assert.ErrorContains(t, err, want, args)
 	}
 }
+
+func TestDiff(t *testing.T) {
+	g := newTestGenerator(t, gosource.Files{"x/a.go": `package x
+
+func first() {
+	connect()
+	acquire()
+	work()
+}
+
+func second() {
+	connect()
+	acquire()
+	watch(work)
+}
+`})
+	got, err := renderMarker(g, "diff x first second")
+	require.NoError(t, err)
+	assert.Equal(t, fence("diff", " acquire()\n-work()\n+watch(work)"), got)
+
+	_, err = renderMarker(g, "diff x first third")
+	assert.ErrorContains(t, err, "no declaration named third")
+}

@@ -32,6 +32,9 @@ var kinds = map[string]kind{
 	// a name is shown whole.
 	"code": {usage: codeUsage, minArgs: 1, render: (*generator).code},
 
+	// The lines that differ between the bodies of two functions.
+	"diff": {usage: "diff PATH before after", minArgs: 3, render: (*generator).diff},
+
 	// A scenario's timeline with one lock. LOCK is a chapter's number, such as 02. For a test that
 	// calls story.Compare, it is the word "wrong" or "right".
 	"timeline": {usage: "timeline " + scenarioUsage, minArgs: 2, render: (*generator).timeline},
