@@ -2,17 +2,13 @@ package interview
 
 import (
 	"testing"
-	"time"
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 )
 
-const (
-	key = "lock:order:1"
-	ttl = 30 * time.Second
-)
+const key = "lock:order:1"
 
 // connect starts an embedded Redis and returns it with a client.
 func connect(t *testing.T) (*miniredis.Miniredis, *redis.Client) {

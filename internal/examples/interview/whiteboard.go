@@ -10,69 +10,109 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-var errLost = errors.New("lock lost")
+const ttl = 30 * time.Second
 
-const renewScript = `if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
-return redis.call('PEXPIRE', KEYS[1], ARGV[2])`
+var errLost = errors.New("lock lost")
 
 const releaseScript = `if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 return redis.call('DEL', KEYS[1])`
 
 func withLock(ctx context.Context, rdb redis.UniversalClient, key string,
 	work func(context.Context) error) (err error) {
-	const ttl, validFor = 30 * time.Second, 29 * time.Second // a margin for clock drift
-	keys, token := []string{key}, rand.Text()
-
-	var sent time.Time // The TTL cannot start before the command is sent.
+	token := rand.Text()
 	for {
-		sent = time.Now()
-		err := rdb.Do(ctx, "SET", key, token, "NX", "PX", ttl.Milliseconds()).Err()
-		if err == nil && time.Since(sent) < validFor {
+		err = rdb.Do(ctx, "SET", key, token, "NX", "PX", ttl.Milliseconds()).Err()
+		if err == nil {
 			break
 		}
-		if err != nil && !errors.Is(err, redis.Nil) { // Nil means busy.
+		if !errors.Is(err, redis.Nil) { // Nil means busy.
 			return err
 		}
-		if !sleep(ctx, mathrand.N(200*time.Millisecond)) {
+		select {
+		case <-ctx.Done():
 			return ctx.Err()
+		case <-time.After(mathrand.N(200 * time.Millisecond)):
 		}
 	}
-
-	workCtx, cancel := context.WithCancelCause(ctx)
-	detached := context.WithoutCancel(ctx) // Renew and release even if the caller cancels.
-	renewCtx, stopRenewing := context.WithCancel(detached)
 	defer func() {
-		cancel(nil)
-		stopRenewing()
-		released, _ := rdb.Eval(detached, releaseScript, keys, token).Bool()
-		if !released || errors.Is(context.Cause(workCtx), errLost) {
-			err = errors.Join(err, errLost)
+		releaseCtx := context.WithoutCancel(ctx) // Release even if the caller has cancelled.
+		released, releaseErr := rdb.Eval(releaseCtx, releaseScript, []string{key}, token).Bool()
+		if !released {
+			err = errors.Join(err, errLost, releaseErr)
 		}
 	}()
+	return work(ctx)
+}
 
-	// A timer stops the work, because a renewal can hang.
-	expiry := time.AfterFunc(validFor-time.Since(sent), func() { cancel(errLost) })
+// withRenewedLock is the second stage. It repeats withLock, so that the page can show a diff.
+func withRenewedLock(ctx context.Context, rdb redis.UniversalClient, key string,
+	work func(context.Context) error) (err error) {
+	token := rand.Text()
+	var sent time.Time
+	for {
+		sent = time.Now()
+		err = rdb.Do(ctx, "SET", key, token, "NX", "PX", ttl.Milliseconds()).Err()
+		if err == nil {
+			break
+		}
+		if !errors.Is(err, redis.Nil) { // Nil means busy.
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(mathrand.N(200 * time.Millisecond)):
+		}
+	}
+	defer func() {
+		releaseCtx := context.WithoutCancel(ctx) // Release even if the caller has cancelled.
+		released, releaseErr := rdb.Eval(releaseCtx, releaseScript, []string{key}, token).Bool()
+		if !released {
+			err = errors.Join(err, errLost, releaseErr)
+		}
+	}()
+	return withWatchdog(ctx, rdb, key, token, sent, work)
+}
+
+const renewScript = `if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
+return redis.call('PEXPIRE', KEYS[1], ARGV[2])`
+
+// withWatchdog renews the lock while work runs, and cancels the work if the lock is lost.
+func withWatchdog(ctx context.Context, rdb redis.UniversalClient, key, token string,
+	sent time.Time, work func(context.Context) error) error {
+	const validFor = ttl - time.Second // a margin for clock drift
+	if time.Since(sent) >= validFor {
+		return errLost // The reply to SET came too late.
+	}
+
+	// Keep renewing if the caller cancels, because the work may be slow to stop.
+	renewCtx, stopRenewing := context.WithCancelCause(context.WithoutCancel(ctx))
+	workCtx, stopWork := context.WithCancelCause(ctx)
+	stop := func(cause error) {
+		stopRenewing(cause)
+		stopWork(cause)
+	}
+	defer stop(nil)
+
+	// A timer enforces the deadline, because a renewal can hang.
+	expiry := time.AfterFunc(validFor-time.Since(sent), func() { stop(errLost) })
 	go func() {
 		defer expiry.Stop()
-		for sleep(renewCtx, ttl/3) {
-			sent := time.Now()
-			renewed, err := rdb.Eval(renewCtx, renewScript, keys, token, ttl.Milliseconds()).Bool()
-			if renewed {
+		for {
+			select {
+			case <-renewCtx.Done():
+				return
+			case <-time.After(ttl / 3):
+			}
+			sent = time.Now()
+			ok, err := rdb.Eval(renewCtx, renewScript, []string{key}, token, ttl.Milliseconds()).Bool()
+			if ok {
 				expiry.Reset(validFor - time.Since(sent))
 			} else if err == nil { // Refused. After an error, the timer keeps running.
-				cancel(errLost)
+				stop(errLost)
 			}
 		}
 	}()
-	return work(workCtx)
-}
-
-// sleep returns false as soon as ctx is done.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
+	err := work(workCtx)
+	return errors.Join(err, context.Cause(renewCtx)) // The cause is errLost or nil.
 }
