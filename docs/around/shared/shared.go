@@ -57,9 +57,11 @@ type Tokens struct {
 	Lasts           time.Duration // lifetime of the access token
 }
 
-// AccessToken returns the account's access token, calling refresh if it has expired. If refresh
-// times out or the new tokens cannot be stored, the refresh token may be spent, and the user has to
-// log in again.
+// AccessToken returns the account's access token, calling refresh if it has expired. Cancelling ctx
+// does not interrupt refresh, which runs until the deadline of ctx, or for a minute if it has none.
+//
+// If refresh times out or the new tokens cannot be stored, the refresh token may be spent, and the
+// user has to log in again.
 func AccessToken(
 	ctx context.Context, rdb redis.UniversalClient, locker *watchdog.Locker,
 	account string, refresh func(ctx context.Context, token string) (Tokens, error),
@@ -73,7 +75,10 @@ func AccessToken(
 		if err != nil {
 			return "", err
 		}
-		tokens, err := refresh(ctx, token)
+		// The provider spends the token even if we hang up, so wait for its reply.
+		refreshCtx, cancel := withDeadlineOnly(ctx)
+		defer cancel()
+		tokens, err := refresh(refreshCtx, token)
 		if err != nil {
 			return "", err
 		}
@@ -90,6 +95,16 @@ func AccessToken(
 		return tokens.Access, nil
 	}
 	return loadOrCompute(ctx, locker, account, loader(rdb, accessKey), refreshAndStore)
+}
+
+// withDeadlineOnly returns a context that ignores the cancellation of ctx, but keeps its deadline.
+// If ctx has none, it times out after a minute.
+func withDeadlineOnly(ctx context.Context) (context.Context, context.CancelFunc) {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		deadline = time.Now().Add(time.Minute)
+	}
+	return context.WithDeadline(context.WithoutCancel(ctx), deadline)
 }
 
 // loader returns a function that reads key, and returns an empty string if it is missing.

@@ -189,3 +189,57 @@ func TestAccessTokenIsNotStored(t *testing.T) {
 		assert.Less(t, w.Now(), time.Minute)
 	})
 }
+
+// slowRefresh replies after d, unless its context is done first.
+func slowRefresh(d time.Duration) func(context.Context, string) (Tokens, error) {
+	return func(ctx context.Context, _ string) (Tokens, error) {
+		select {
+		case <-ctx.Done():
+			return Tokens{}, ctx.Err()
+		case <-time.After(d):
+			return Tokens{Access: "access 2", Refresh: "refresh 2", Lasts: time.Hour}, nil
+		}
+	}
+}
+
+// The refresh outlasts the TTL, so the lock must also stay held after the caller has cancelled.
+func TestAccessTokenIsStoredAfterTheCallerCancels(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		node.Set(refreshKey, "refresh 1", time.Hour)
+		a := w.AddClient("A", node)
+		requestCtx, hangUp := context.WithCancel(ctx)
+		a.Do(func() {
+			refresh := slowRefresh(45 * time.Second)
+			_, err := AccessToken(requestCtx, a.Redis(), watchdog.New(a.Redis()), "shop", refresh)
+			assert.NoError(t, err)
+		})
+
+		hangUp()
+		w.AdvanceTo(44 * time.Second)
+		assert.Positive(t, node.TTL("lock:shop"))
+		w.AdvanceTo(46 * time.Second)
+		assert.Equal(t, "refresh 2", node.Value(refreshKey))
+	})
+}
+
+func TestAccessTokenLimitsAHungRefresh(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		node.Set(refreshKey, "refresh 1", 0)
+		rdb := w.AddClient("A", node).Redis()
+		timeToFail := func(ctx context.Context) time.Duration {
+			start := time.Now()
+			_, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", slowRefresh(10*time.Minute))
+			assert.ErrorIs(t, err, context.DeadlineExceeded)
+			return time.Since(start)
+		}
+
+		for _, timeout := range []time.Duration{time.Second, 2 * time.Minute} {
+			requestCtx, cancel := context.WithTimeout(ctx, timeout)
+			assert.Equal(t, timeout, timeToFail(requestCtx))
+			cancel()
+		}
+		assert.Equal(t, time.Minute, timeToFail(ctx), "the caller has no deadline")
+	})
+}

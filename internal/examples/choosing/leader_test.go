@@ -16,6 +16,9 @@ import (
 	"example.com/redislock/internal/sim/timeline"
 )
 
+// leaderBackoff is the setting that docs/choosing.md recommends.
+var leaderBackoff = watchdog.WithBackoff(10*time.Millisecond, 5*time.Second)
+
 // A partitioned leader steps down before its successor starts, and does not displace it later.
 func TestOneLeaderAtATime(t *testing.T) {
 	var mu sync.Mutex
@@ -69,7 +72,7 @@ func TestFailingLeaderIsReplaced(t *testing.T) {
 		var candidates sync.WaitGroup
 		for _, name := range []string{"A", "B"} {
 			rdb := w.AddClient(name, node).Redis()
-			locker := watchdog.New(rdb, watchdog.WithBackoff(time.Second, 5*time.Second))
+			locker := watchdog.New(rdb, leaderBackoff)
 			candidates.Go(func() {
 				lead(ctx, locker, func(context.Context) error {
 					terms <- name
@@ -86,5 +89,20 @@ func TestFailingLeaderIsReplaced(t *testing.T) {
 			require.NotEqual(w, previous, leader, "the failing leader was elected again")
 			previous = leader
 		}
+	})
+}
+
+// The backoff also spaces Unlock's retries, so its initial delay must be short.
+func TestLeaderReleasesSoonAfterABriefOutage(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		locker := watchdog.New(w.AddClient("A", node).Redis(), leaderBackoff)
+		err := locker.Do(ctx, "leader", ttl, func(context.Context) error {
+			node.FailCommands("LOADING Redis is loading the dataset in memory")
+			time.AfterFunc(100*time.Millisecond, node.Recover)
+			return nil
+		})
+		assert.NoError(t, err)
+		assert.Less(t, w.Now(), 500*time.Millisecond)
 	})
 }

@@ -22,5 +22,8 @@ func runNightly(
 	if err := job(ctx); err != nil {
 		return err
 	}
-	return rdb.Set(ctx, key, "done", 48*time.Hour).Err()
+	// The job has run, so record that even during a shutdown.
+	recordCtx, cancelRecord := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second)
+	defer cancelRecord()
+	return rdb.Set(recordCtx, key, "done", 48*time.Hour).Err()
 }

@@ -39,3 +39,20 @@ func TestNightlyJobRunsOnce(t *testing.T) {
 	require.NoError(t, trigger("2026-12-19", nil))
 	require.Equal(t, 3, runs, "a completed run is not repeated")
 }
+
+func TestNightlyJobFinishesDuringShutdown(t *testing.T) {
+	server := miniredis.RunT(t)
+	rdb := connect(t, server.Addr())
+	processCtx, shutDown := context.WithCancel(ctx)
+	runs := 0
+	job := func(context.Context) error {
+		shutDown()
+		runs++
+		return nil
+	}
+
+	require.NoError(t, runNightly(processCtx, rdb, "2026-12-18", job))
+	server.FastForward(time.Hour)
+	require.NoError(t, runNightly(ctx, rdb, "2026-12-18", job))
+	require.Equal(t, 1, runs)
+}

@@ -2,6 +2,7 @@ package choosing
 
 import (
 	"context"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -25,6 +26,9 @@ func charge(ctx context.Context, rdb redis.Cmdable, id string, provider provider
 	if err := provider(ctx, id); err != nil {
 		return err // stays "paying" until a retry succeeds
 	}
-	_, err = transition(ctx, rdb, id, "paying", "paid")
+	// The card is charged, so record that even if the caller has cancelled.
+	recordCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second)
+	defer cancel()
+	_, err = transition(recordCtx, rdb, id, "paying", "paid")
 	return err
 }

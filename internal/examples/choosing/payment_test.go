@@ -51,3 +51,15 @@ func TestChargeSkipsSettledPayment(t *testing.T) {
 	})
 	assert.NoError(t, err)
 }
+
+func TestChargeIsRecordedAfterTheCallerCancels(t *testing.T) {
+	server := miniredis.RunT(t)
+	require.NoError(t, server.Set(key, "new"))
+	requestCtx, hangUp := context.WithCancel(ctx)
+	err := charge(requestCtx, connect(t, server.Addr()), key, func(context.Context, string) error {
+		hangUp()
+		return nil
+	})
+	assert.NoError(t, err)
+	server.CheckGet(t, key, "paid")
+}
