@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"example.com/redislock/internal/sim"
 )
@@ -187,14 +188,20 @@ func groupByTime(all []row) [][]row {
 	return groups
 }
 
+// sameCommand reports whether b repeats a. The key's TTL may have run down in between.
 func sameCommand(a, b row) bool {
+	sameExpiry := a.After == b.After && (a.At+a.TTL-b.At-b.TTL).Abs() <= time.Millisecond
 	return a.Kind == sim.Command && !a.violation && !b.violation &&
-		slices.Equal(a.nodes, b.nodes) && sameContent(a.Event, b.Event)
+		slices.Equal(a.nodes, b.nodes) && sameAction(a.Event, b.Event) &&
+		(a.KeyState() == b.KeyState() || sameExpiry)
 }
 
 func sameContent(a, b sim.Event) bool {
-	return a.Kind == b.Kind && a.Client == b.Client && a.Text == b.Text && a.Reply == b.Reply &&
-		a.KeyState() == b.KeyState()
+	return sameAction(a, b) && a.KeyState() == b.KeyState()
+}
+
+func sameAction(a, b sim.Event) bool {
+	return a.Kind == b.Kind && a.Client == b.Client && a.Text == b.Text && a.Reply == b.Reply
 }
 
 func sameClientAndTime(a, b sim.Event) bool {

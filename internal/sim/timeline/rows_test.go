@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -67,4 +68,16 @@ func TestRepeatedCommandsAreCollapsed(t *testing.T) {
 
 	_, violation := Table(h, sim.Finding{Verdict: sim.RenewsLate, EventIndex: 2})
 	assert.Equal(t, 2, violation, "a violation keeps its own row")
+}
+
+func TestRetriesAreCollapsedWhileTheTTLRunsDown(t *testing.T) {
+	retry := command("A", "extend", "ERR unavailable", "A", "A")
+	h := history("A", at(10, retry), at(11, retry), at(12, retry))
+	for i, e := range h.Events {
+		h.Events[i].TTL = 30*time.Second - e.At
+	}
+	assert.Contains(t, render(h), "(2 more times)")
+
+	h.Events[2].TTL = time.Minute
+	assert.NotContains(t, render(h), "more times", "a new TTL keeps its own row")
 }
