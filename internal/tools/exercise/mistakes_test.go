@@ -55,7 +55,10 @@ var causes = map[string]string{
 	"loop in the foreground":            "no goroutine of its own",
 	"fixed interval":                    "interval does not depend on ttl",
 	"cancel deferred in Watch":          "defer cancel",
-	"timer never reset":                 "renewal does not move the deadline",
+	"timer never reset":                 "the timer is not reset",
+	"old timer left running":            "without stopping the old one",
+	"refusal checked before the error":  "Check err first",
+	"rollback only with votes":          "only if it has votes",
 	"timer stopped in Watch":            "defer timer.Stop()",
 	"deadline ignored":                  "starts with the whole ttl",
 	"timer reset to the whole TTL":      "no margin",
@@ -282,6 +285,10 @@ var mistakes = map[string][]mistake{
 		{"timer never reset", "keeps the lock beyond its TTL", []edit{
 			{"Watch", "expiry.Reset(time.Until(validUntil(sent, ttl)))", "_ = sent"},
 		}},
+		{"old timer left running", "keeps the lock beyond its TTL", []edit{
+			{"Watch", "expiry.Reset(", "expiry = time.AfterFunc("},
+			{"Watch", "(sent, ttl)))", "(sent, ttl)), func() { cancel(ErrLost) })"},
+		}},
 		{"timer stopped in Watch", "The first deadline counts from when the acquire was sent", []edit{
 			{"Watch", "defer expiry.Stop()", ""},
 			{"Watch", "go func() {", "defer expiry.Stop(); go func() {"},
@@ -309,6 +316,9 @@ var mistakes = map[string][]mistake{
 		}},
 		{"first error is fatal", "Watch survives an outage", []edit{
 			{"Watch", "case err != nil:", "case err != nil: cancel(ErrLost)"},
+		}},
+		{"refusal checked before the error", "Watch survives an outage", []edit{
+			{"Watch", "case err != nil:", "case !renewed: cancel(ErrLost)\ncase err != nil:"},
 		}},
 		{"loss ignored", "as soon as a renewal is refused", []edit{
 			{"Watch", "default:", "case !renewed:\ndefault:"},
@@ -540,6 +550,11 @@ var mistakes = map[string][]mistake{
 		}},
 		{"no rollback in an outage", "removes its keys in an outage", []edit{
 			{"Acquire", "if err == nil &&", "if err != nil { return deadline, false, err }; if"},
+		}},
+		{"rollback only with votes", "removes its keys in an outage", []edit{
+			{"Acquire", "_, _ = Release(", `
+				if len(votes) == 0 { return deadline, false, err }
+				Release(`},
 		}},
 		{"no rollback after a late reply", "removes its keys after a late reply", []edit{
 			{"Acquire", "err = errLateReply", "return deadline, false, errLateReply"},

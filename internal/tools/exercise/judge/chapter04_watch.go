@@ -30,12 +30,14 @@ type watchdog struct {
 	ttl   time.Duration
 	held  context.Context    // returned by Watch
 	stop  context.CancelFunc // cancels the context passed to Watch
+
+	cancelledAt *atomic.Int64 // a time.Duration, as in the timeline
 }
 
 func (l lock) acquireAndWatch(tr *trial, h *hold) watchdog {
 	l.acquire(tr, h).expect(true, "the lock is free")
 	ctx, stop := context.WithCancel(tr.ctx)
-	w := watchdog{trial: tr, ttl: h.ttl, stop: stop}
+	w := watchdog{trial: tr, ttl: h.ttl, stop: stop, cancelledAt: new(atomic.Int64)}
 	tr.start(h.client, "Watch", func() (bool, error) {
 		w.held = l.watchFunc(ctx, h)
 		return true, nil
@@ -44,7 +46,10 @@ func (l lock) acquireAndWatch(tr *trial, h *hold) watchdog {
 		tr.suspect("Watch does not return the context that it created.")
 		tr.fail("Watch returned a nil context.")
 	}
-	context.AfterFunc(w.held, func() { h.client.note(sim.Cancelled) })
+	context.AfterFunc(w.held, func() {
+		w.cancelledAt.Store(int64(tr.world.Now()))
+		h.client.note(sim.Cancelled)
+	})
 	return w
 }
 
@@ -61,8 +66,9 @@ func (w watchdog) cancelledWithin(d time.Duration) bool {
 func (w watchdog) expectHeldFor(d time.Duration) {
 	tr := w.trial
 	if w.cancelledWithin(d) {
+		cancelled := time.Duration(w.cancelledAt.Load())
 		tr.fail("The context was cancelled at %v with the cause %q, although A could have kept "+
-			"the lock.", tr.world.Now().Round(time.Millisecond), context.Cause(w.held))
+			"the lock.", cancelled.Round(time.Millisecond), context.Cause(w.held))
 	}
 	if tr.node.TTL(key) == 0 {
 		tr.fail("The key expired while A was still working.")
@@ -125,15 +131,24 @@ func (l lock) keepsLock(tr *trial) {
 	w.expectHeldFor(0)
 
 	sent := tr.a.requests.Load()
+	firstExpiry := tr.world.Now() + h.ttl
 	w.cancelledWithin(h.ttl)
-	tr.suspect("A successful renewal does not move the deadline, as with context.WithDeadline, " +
-		"or counts as a loss. Or the loop starts too late or does not repeat, or Renew gets the " +
-		"wrong key, token, ttl or context.")
-	if tr.a.requests.Load() == sent {
+	switch {
+	case tr.a.requests.Load() == sent:
 		tr.suspect("Watch sent no renewal in time. Its interval does not depend on ttl or is too " +
 			"long, its timer fires early, or a defer in Watch itself stops the ticker.")
+	case tr.world.Now()+tr.node.TTL(key) <= firstExpiry:
+		tr.suspect("No renewal extended the key. Renew gets the wrong key, token or ttl, or the " +
+			"loop does not repeat.")
+	default:
+		tr.suspect("The old deadline still applies after a renewal: the timer is not reset, a " +
+			"new one is started without stopping the old one, or the context comes from " +
+			"WithDeadline. Or a successful renewal counts as a loss.")
 	}
 	w.expectHeldFor(0)
+
+	tr.suspect("Only the first renewals work. The loop does not repeat or waits too long, Renew " +
+		"gets a context that has timed out, or an old timer is still running.")
 	w.expectHeldFor(9 * h.ttl)
 }
 
@@ -166,7 +181,7 @@ func (l lock) stopsRenewing(tr *trial) {
 
 func (l lock) survivesOutage(tr *trial) {
 	tr.suspect("Watch gives up on an error, or waits too long to retry. Only the deadline or a " +
-		"refusal ends the lease.")
+		"refusal ends the lease. Check err first: Renew also returns false after an error.")
 	h := tr.a.newHold()
 	h.ttl = time.Second // exposes a fixed delay before the retry
 	w := l.acquireAndWatch(tr, h)

@@ -26,7 +26,8 @@ func (l lock) cleanupRequirements() []requirement {
 }
 
 func (l lock) rollsBackInOutage(tr *trial) {
-	tr.suspect("Acquire returns the error from broadcast without rolling back.")
+	tr.suspect("Acquire skips the rollback after an error from broadcast, or rolls back only if " +
+		"it has votes. A broadcast that fails may return none, although a node has set the key.")
 	nodes := tr.useNodes(3)
 	nodes[1].FailCommands(outageReply)
 	nodes[2].FailCommands(outageReply)

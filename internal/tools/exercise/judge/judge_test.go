@@ -43,6 +43,25 @@ func TestEveryRequirementHasALikelyCause(t *testing.T) {
 	}
 }
 
+// A scenario may look at the context long after it was cancelled.
+func TestReportSaysWhenTheContextWasCancelled(t *testing.T) {
+	l := lock{
+		acquireFunc: func(context.Context, *hold) (bool, error) { return true, nil },
+		watchFunc: func(ctx context.Context, _ *hold) context.Context {
+			held, cancel := context.WithCancel(ctx)
+			time.AfterFunc(time.Second, cancel)
+			return held
+		},
+	}
+	var tr trial
+	tr.run(t, func(tr *trial) {
+		w := l.acquireAndWatch(tr, tr.a.newHold())
+		tr.sleep(5 * time.Second)
+		w.expectHeldFor(0)
+	})
+	assert.Contains(t, tr.report, "cancelled at 1s")
+}
+
 // This also pins the signatures that readers' work directories rely on.
 func TestStandaloneExercisesCanBeSolved(t *testing.T) {
 	type (
