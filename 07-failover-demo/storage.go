@@ -34,8 +34,8 @@ return 1`
 // Write stores the named item's value, unless a later holder has read or written it. That is not an
 // error, so check accepted. After a lost reply, it can be false although the value was stored.
 //
-// The fence orders holders, not one holder's writes: write an item once per fence, or a delayed
-// duplicate of the first write can undo the second.
+// The fence orders holders, not one holder's writes: a delayed duplicate of the first write can
+// undo the second. If that would do harm, write only the final value.
 func Write(ctx context.Context, storage redis.UniversalClient, name, value string,
 	fence int64) (accepted bool, err error) {
 	return storage.Eval(ctx, writeScript, []string{"guard:" + name}, fence, value).Bool()
