@@ -15,7 +15,7 @@ import (
 // make lift copies the bodies of these functions, so each must stand alone and must not return.
 
 // ConfigureSentinel makes a client leave a Sentinel that hangs.
-// Pass opts itself to NewFailoverClient: a copy's TLSConfig would have no effect.
+// Do not copy opts afterwards: the Dialer reads TLSConfig through this pointer.
 func ConfigureSentinel(opts *redis.FailoverOptions) {
 	// Moving to another Sentinel takes up to three timeouts, which must fit into DialTimeout.
 	const timeout = 2 * time.Second

@@ -42,6 +42,21 @@ func TestLostKeyIsNoticedAtTheNextRenewal(t *testing.T) {
 	})
 }
 
+func TestLossDoesNotSayWhyRenewalsFailed(t *testing.T) {
+	forEach(t, chapters(4, 7), func(f *fixture) {
+		err := f.Do(ctx, name, ttl, func(workCtx context.Context) error {
+			for _, node := range f.Nodes() {
+				node.FailCommands("MISCONF Redis is unable to persist to disk")
+				defer node.Recover() // before the release, whose error would be reported
+			}
+			<-workCtx.Done()
+			return context.Cause(workCtx)
+		})
+		require.ErrorIs(f, err, f.chapter.ErrLockLost)
+		assert.NotContains(f, err.Error(), "MISCONF")
+	})
+}
+
 // Whether the work sees the loss when it resumes depends on the Go scheduler, so it is not tested.
 func TestPauseEndsInErrLost(t *testing.T) {
 	forEach(t, chapters(3, 7), func(f *fixture) {

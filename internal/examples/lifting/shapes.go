@@ -47,7 +47,7 @@ func (m redisMutex) Lock(ctx context.Context, name string) (context.Context, fun
 	if err != nil {
 		return nil, nil, err
 	}
-	// The lease's context ignores ctx, so pass on its cancellation: a shutdown, or an outer loss.
+	// The lease's context ignores ctx, so forward the caller's cancellation to the work.
 	workCtx, cancel := context.WithCancelCause(lease.Context())
 	stop := context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })
 	unlock := func() error {
@@ -102,7 +102,7 @@ func lead(ctx context.Context, rdb *redis.Client, work func(context.Context) err
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(time.Second): // Avoids a busy loop, and outlasts a standby's backoff.
+		case <-time.After(time.Second): // Avoids a busy loop, and lets a standby take over.
 		}
 	}
 }
