@@ -75,7 +75,10 @@ func AccessToken(
 		if err != nil {
 			return "", err
 		}
-		// The provider spends the token even if we hang up, so wait for its reply.
+		if ctx.Err() != nil {
+			return "", context.Cause(ctx) // After a loss, another holder may have spent the token.
+		}
+		// From here on, ignore a cancellation: the provider spends the token even if we hang up.
 		refreshCtx, cancel := withDeadlineOnly(ctx)
 		defer cancel()
 		tokens, err := refresh(refreshCtx, token)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
+	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 )
@@ -220,6 +221,30 @@ func TestAccessTokenIsStoredAfterTheCallerCancels(t *testing.T) {
 		assert.Positive(t, node.TTL("lock:shop"))
 		w.AdvanceTo(46 * time.Second)
 		assert.Equal(t, "refresh 2", node.Value(refreshKey))
+	})
+}
+
+// The lock is lost while A reads the refresh token, so another holder may have spent it.
+func TestAccessTokenDoesNotRefreshAfterALoss(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		node.Set(refreshKey, "refresh 1", time.Hour)
+		a := w.AddClient("A", node)
+		locker := watchdog.New(w.AddClient("A's lock", node).Redis())
+		a.PauseAfter(func(args []string) bool {
+			return resp.Name(args) == "GET" && args[1] == refreshKey
+		})
+		errs := make(chan error, 1)
+		a.Do(func() {
+			_, err := AccessToken(ctx, a.Redis(), locker, "shop", slowRefresh(time.Second))
+			errs <- err
+		})
+
+		node.Delete("lock:shop")
+		w.AdvanceTo(11 * time.Second)
+		a.Resume()
+		assert.ErrorIs(t, <-errs, watchdog.ErrLockLost)
+		assert.Equal(t, "refresh 1", node.Value(refreshKey))
 	})
 }
 
