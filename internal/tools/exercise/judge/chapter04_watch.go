@@ -135,15 +135,15 @@ func (l lock) keepsLock(tr *trial) {
 	w.cancelledWithin(h.ttl)
 	switch {
 	case tr.a.requests.Load() == sent:
-		tr.suspect("Watch sent no renewal in time. Its interval does not depend on ttl or is too " +
-			"long, its timer fires early, or a defer in Watch itself stops the ticker.")
+		tr.suspect("The next renewal was not sent in time. The interval does not depend on ttl or " +
+			"is too long, the loop does not repeat, or the timer fires early. Or a defer in " +
+			"Watch itself stops the ticker, or Renew gets a context that is already done.")
 	case tr.world.Now()+tr.node.TTL(key) <= firstExpiry:
-		tr.suspect("No renewal extended the key. Renew gets the wrong key, token or ttl, or the " +
-			"loop does not repeat.")
+		tr.suspect("No renewal extended the key. Renew gets the wrong key, token or ttl.")
 	default:
-		tr.suspect("The old deadline still applies after a renewal: the timer is not reset, a " +
-			"new one is started without stopping the old one, or the context comes from " +
-			"WithDeadline. Or a successful renewal counts as a loss.")
+		tr.suspect("A successful renewal does not extend the deadline: the timer is not reset " +
+			"to the new deadline, a new timer is started without stopping the old one, or the " +
+			"context comes from WithDeadline. Or a success counts as a loss.")
 	}
 	w.expectHeldFor(0)
 
