@@ -19,8 +19,8 @@ func reserve(ctx context.Context, rdb redis.UniversalClient, seat, buyer string)
 	return rdb.SetNX(ctx, seat, buyer, 10*time.Minute).Result()
 }
 
-// sell makes the buyer's reservation permanent. If it reports false, the reservation has expired
-// and the caller must refund the payment.
+// sell makes the buyer's reservation permanent, or reports false if it has expired. Authorize the
+// payment before the call, and capture it afterwards.
 func sell(ctx context.Context, rdb redis.UniversalClient, seat, buyer string) (bool, error) {
 	return rdb.Eval(ctx, `
 		if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end

@@ -85,7 +85,8 @@ func withWatchdog(ctx context.Context, rdb redis.UniversalClient, key, token str
 		return errLost // The reply to SET came too late.
 	}
 
-	// Keep renewing if the caller cancels, because the work may be slow to stop.
+	// A loss stops the renewals and the work. The caller can cancel only the work, which needs the
+	// lock until it has returned.
 	renewCtx, stopRenewing := context.WithCancelCause(context.WithoutCancel(ctx))
 	workCtx, stopWork := context.WithCancelCause(ctx)
 	stop := func(cause error) {
@@ -106,9 +107,11 @@ func withWatchdog(ctx context.Context, rdb redis.UniversalClient, key, token str
 			}
 			sent = time.Now()
 			ok, err := rdb.Eval(renewCtx, renewScript, []string{key}, token, ttl.Milliseconds()).Bool()
-			if ok {
+			switch {
+			case err != nil: // The outcome is unknown, so keep the old deadline.
+			case ok:
 				expiry.Reset(validFor - time.Since(sent))
-			} else if err == nil { // Refused. After an error, the timer keeps running.
+			default:
 				stop(errLost)
 			}
 		}
