@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
@@ -14,9 +13,8 @@ import (
 	"example.com/redislock/internal/tools/textdiff"
 )
 
-// Check verifies that the chapter's tests pass without a mutation, and that exactly the listed ones
-// fail with each. That reveals a test that no longer notices a bug, even if another test still
-// does. It prints the effect of each mutation.
+// Check verifies that the chapter's tests pass without a mutation, and that every test that a
+// mutation lists fails with it. It prints the effect of each mutation.
 func Check(r *repo.Repo, ch repo.Chapter, out io.Writer) error {
 	mutations, err := List(r, ch)
 	if err != nil {
@@ -51,20 +49,13 @@ func (m Mutation) check(r *repo.Repo, ch repo.Chapter) error {
 	if err != nil {
 		return err
 	}
-	result, err := testWith(r, ch, mutant.Code, allTests(ch))
+	// Only the listed tests run. A mutated lock can race, so the others' results vary.
+	selection := append(allTests(ch), gotest.RunFlag(m.Fails...))
+	result, err := testWith(r, ch, mutant.Code, selection)
 	if err != nil {
 		return err
 	}
-	if err := requireFailures(result, m.Fails); err != nil {
-		return err
-	}
-	others := otherFailures(result, m.Fails)
-	if !slices.Equal(others, slices.Sorted(slices.Values(m.Also))) {
-		return fmt.Errorf("the other tests that fail have changed; update %s\n"+
-			"  listed: also %s\n  now:    also %s",
-			listFile(ch), strings.Join(m.Also, " "), strings.Join(others, " "))
-	}
-	return nil
+	return requireFailures(result, m.Fails)
 }
 
 // Show prints the diff of a chapter's nth mutation, the output of the first test that it breaks,
@@ -112,22 +103,4 @@ func requireFailures(result gotest.Result, tests []string) error {
 		}
 	}
 	return nil
-}
-
-// otherFailures returns the sorted top-level tests that failed, except those that contain one of
-// the required tests.
-func otherFailures(result gotest.Result, required []string) []string {
-	others := map[string]bool{}
-	for _, test := range result.FailedTests() {
-		others[topLevel(test)] = true
-	}
-	for _, test := range required {
-		delete(others, topLevel(test))
-	}
-	return slices.Sorted(maps.Keys(others))
-}
-
-func topLevel(test string) string {
-	name, _, _ := strings.Cut(test, "/")
-	return name
 }

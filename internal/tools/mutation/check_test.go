@@ -74,24 +74,25 @@ func TestCheckAndShow(t *testing.T) {
 	assert.ErrorContains(t, Check(r, ch, &out), "fails even without a mutation")
 }
 
-func TestAllTestsMustFailExactlyAsListed(t *testing.T) {
-	const breaksBoth = "in Two\n- return 2\n+ return 3\nfails TestTwo\neffect Two is wrong.\n"
+func TestEveryListedTestMustFailAndOthersMay(t *testing.T) {
+	caughtBy := func(tests string) string {
+		return "in Two\n- return 2\n+ return 3\nfails " + tests + "\neffect Two is wrong.\n\n"
+	}
 	r := compilableRepo(t, gosource.Files{
 		"01-one/b_test.go": `package one
 
 import "testing"
 
 func TestEven(t *testing.T) { t.Run("two", func(t *testing.T) { if Two()%2 != 0 { t.Fail() } }) }
+
+func TestPanics(t *testing.T) { if Two() != 2 { panic(Two()) } }
 `,
-		mutationsFile: breaksBoth + "also TestEven\n\n" +
-			breaksBoth + "\n" +
-			breaksBoth + "also TestEven TestOne\n",
+		mutationsFile: caughtBy("TestTwo") +
+			caughtBy("TestTwo TestEven/two") +
+			caughtBy("TestTwo TestOne"),
 	})
-	err := Check(r, r.Chapters[0], io.Discard)
-	require.Error(t, err)
-	assert.NotContains(t, err.Error(), "mutation 1")
-	assert.ErrorContains(t, err, "mutation 2 (Two): the other tests that fail have changed")
-	assert.ErrorContains(t, err, "listed: also TestEven TestOne\n  now:    also TestEven")
+	assert.EqualError(t, Check(r, r.Chapters[0], io.Discard), "chapter 01, mutation 3 (Two): "+
+		"not caught: TestOne passes, or is not one of the chapter's tests")
 }
 
 func TestGoCommandErrorIsNotATestFailure(t *testing.T) {

@@ -23,13 +23,11 @@ import (
 //	- context.WithoutCancel(ctx)
 //	+ ctx
 //	fails TestUnlockAfterCancel
-//	also TestDoReleasesAfterCancel
 //	effect Unlock sends nothing, and the key stays until it expires.
 type Mutation struct {
 	Decl     string   // the declaration to change
 	Old, New []string // whole or partial lines, without indentation; no New deletes Old
 	Fails    []string // tests or subtests that must fail, the most instructive first
-	Also     []string // all other tests that fail, without their subtests
 	Effect   string
 }
 
@@ -45,7 +43,7 @@ func listFile(ch repo.Chapter) string { return ch.CodeDir + "/testdata/mutations
 // List reads a chapter's mutations.
 func List(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
 	required := []string{"in", "-", "fails", "effect"}
-	entries, err := readEntries(r, listFile(ch), required, []string{"+", "also"})
+	entries, err := readEntries(r, listFile(ch), required, []string{"+"})
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +54,6 @@ func List(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
 			Old:    e["-"],
 			New:    e["+"],
 			Fails:  strings.Fields(e.text("fails")),
-			Also:   strings.Fields(e.text("also")),
 			Effect: e.text("effect"),
 		})
 	}

@@ -57,14 +57,13 @@ func TestApplyErrors(t *testing.T) {
 }
 
 func TestList(t *testing.T) {
-	const valid = "# comment\nin New\n- 1\n+ 2\nfails TestA TestB/c\nalso TestC\n" +
-		"effect It\n  fails.\n \n"
+	const valid = "# comment\nin New\n- 1\n+ 2\nfails TestA TestB/c\neffect It\n  fails.\n \n"
 	r := repotest.New(t, gosource.Files{mutationsFile: valid})
 	got, err := List(r, r.Chapters[0])
 	require.NoError(t, err)
 	assert.Equal(t, []Mutation{{
 		Decl: "New", Old: []string{"1"}, New: []string{"2"},
-		Fails: []string{"TestA", "TestB/c"}, Also: []string{"TestC"}, Effect: "It fails.",
+		Fails: []string{"TestA", "TestB/c"}, Effect: "It fails.",
 	}}, got)
 
 	for text, want := range map[string]string{

@@ -46,10 +46,9 @@ func testWith(
 	return result, nil
 }
 
-// allTests selects the tests of the lock and the chapter's scenarios. It leaves out the examples,
-// in which a mutated lock can panic and end the run.
+// allTests selects the tests of the lock and the chapter's scenarios.
 func allTests(ch repo.Chapter) []string {
-	return []string{"./" + ch.CodeDir, "./" + ch.Dir, "-run=^Test"}
+	return []string{"./" + ch.CodeDir, "./" + ch.Dir}
 }
 
 // oneTest selects a test. Compiling is the slow part, so it selects no more code than that needs.
@@ -57,7 +56,8 @@ func oneTest(r *repo.Repo, ch repo.Chapter, test string) []string {
 	lockPackage, scenarioPackage := "./"+ch.CodeDir, "./"+ch.Dir
 	run := gotest.RunFlag(test)
 	files, _ := gosource.ReadTests(r.Path(ch.CodeDir)) // go test reports the error
-	decl, err := files.Find(topLevel(test))
+	topLevel, _, _ := strings.Cut(test, "/")
+	decl, err := files.Find(topLevel)
 	switch {
 	case err != nil:
 		return []string{lockPackage, scenarioPackage, run}
