@@ -66,8 +66,8 @@ func run(from string, accept bool) error {
 		if err != nil {
 			return err
 		}
-		for _, source := range []string{dir, repo.LockerDir(dir)} {
-			if err := propagate(files, source, recorded); err != nil {
+		for _, origin := range []string{dir, repo.LockerDir(dir)} {
+			if err := propagate(files, origin, origin, recorded); err != nil {
 				return err
 			}
 		}
@@ -83,12 +83,16 @@ func run(from string, accept bool) error {
 	if actual == recorded {
 		return nil
 	}
-	return fmt.Errorf("the chapters differ in new ways:\n\n%s\n"+
-		"To copy a change to the other chapters: make sync CH=<the chapter that you edited>\n"+
-		"Declarations that already differed must be edited by hand.\n"+
-		"If the difference is intended: make sync ACCEPT=1",
-		textdiff.Unified(textdiff.Side{Name: differencesFile, Text: recorded},
-			textdiff.Side{Name: "now", Text: actual}))
+	advice := "To copy a change to the other chapters: make sync CH=<the chapter that you edited>\n" +
+		"Declarations that already differed must be edited by hand."
+	if from != "" {
+		advice = "make sync CH=" + from + " cannot copy these. Edit them by hand or, if you also\n" +
+			"changed another chapter, sync from that one."
+	}
+	diff := textdiff.Unified(textdiff.Side{Name: differencesFile, Text: recorded},
+		textdiff.Side{Name: "now", Text: actual})
+	return fmt.Errorf("the chapters differ in new ways:\n\n%s\n%s\n"+
+		"If the difference is intended: make sync ACCEPT=1", diff, advice)
 }
 
 // checkLocksCompile finds code that the copied declarations have broken, as after a rename.

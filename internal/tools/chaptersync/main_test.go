@@ -51,6 +51,39 @@ func TestSyncCoversEachLockGo(t *testing.T) {
 	assert.Contains(t, repotest.ReadFile(t, "05-reentrant/lock.go"), "time.Until(deadline)/2")
 }
 
+// Chapter 07 gets its code through 06.
+func TestSyncContinuesPastALockThatHasTheChange(t *testing.T) {
+	for _, tc := range []struct{ name, file, old string }{
+		{"identical file", "/production/wait.go", "// waitState"},
+		{"identical declaration", "/lock.go", "the minimum is"},
+		{"declaration that differs between 04 and 06", "/lock.go", "time.Until(deadline"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			chdirToCopy(t)
+			edit(t, "04-watchdog"+tc.file, tc.old, tc.old+"EDITED")
+			edit(t, "06-redlock"+tc.file, tc.old, tc.old+"EDITED")
+
+			require.NoError(t, run("04", false))
+			assert.Contains(t, repotest.ReadFile(t, "07-failover-demo"+tc.file), "EDITED")
+		})
+	}
+}
+
+func TestSyncKeepsEditsToCodeThatTheChapterLacks(t *testing.T) {
+	chdirToCopy(t)
+	const lock, errs = "07-failover-demo/lock.go", "07-failover-demo/production/errors.go"
+	edit(t, "04-watchdog/lock.go", "the minimum is", "the COPIED minimum is")
+	edit(t, lock, "func quorum(", "// KEPT\nfunc quorum(")
+	edit(t, errs, "\n)\n", "\n)\n\nconst KEPT = 1\n") // the file was identical in 06
+
+	err := run("04", false)
+	require.ErrorContains(t, err, "KEPT")
+	assert.ErrorContains(t, err, "make sync CH=04 cannot copy these")
+	assert.Contains(t, repotest.ReadFile(t, lock), "COPIED")
+	assert.Contains(t, repotest.ReadFile(t, lock), "KEPT")
+	assert.Contains(t, repotest.ReadFile(t, errs), "KEPT")
+}
+
 func TestSyncComparesRetryWithWaitForLock(t *testing.T) {
 	chdirToCopy(t)
 	edit(t, "03-safe-release/lock.go", " + mathrand.N(delay/2)", " + mathrand.N(delay)")

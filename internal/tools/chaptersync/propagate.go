@@ -1,15 +1,16 @@
 package main
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
 )
 
-// propagate copies shared code from the lock in dir to its neighbours, and on from there.
-func propagate(files []filePair, dir, recorded string) error {
+// propagate copies shared code from the lock in dir to its neighbours, and on from there. The copying
+// began at the lock in origin.
+func propagate(files []filePair, origin, dir, recorded string) error {
 	for _, f := range files {
 		var target string
 		switch dir {
@@ -20,17 +21,14 @@ func propagate(files []filePair, dir, recorded string) error {
 		default:
 			continue
 		}
-		changed, err := copyShared(f, dir, target, recorded)
-		if err != nil {
+		if err := copyShared(f, origin, dir, target, recorded); err != nil {
 			return err
 		}
-		if !changed {
-			continue
-		}
-		sameName := slices.DeleteFunc(slices.Clone(files), func(other filePair) bool {
-			return other.name != f.name
+		// Continue even if the target was up to date, because its neighbours may not be.
+		remaining := slices.DeleteFunc(slices.Clone(files), func(other filePair) bool {
+			return other == f || other.name != f.name
 		})
-		if err := propagate(sameName, target, recorded); err != nil {
+		if err := propagate(remaining, origin, target, recorded); err != nil {
 			return err
 		}
 	}
@@ -38,27 +36,28 @@ func propagate(files []filePair, dir, recorded string) error {
 }
 
 // copyShared copies a whole file or, if its versions are meant to differ, the declarations that
-// are not. It reports whether the target changed.
-func copyShared(f filePair, fromDir, toDir, recorded string) (bool, error) {
+// are not. It skips declarations that the origin lacks, so as not to undo an unrelated edit.
+func copyShared(f filePair, originDir, fromDir, toDir, recorded string) error {
+	origin, originErr := parseFile(originDir, f.name)
 	from, fromErr := parseFile(fromDir, f.name)
 	to, toErr := parseFile(toDir, f.name)
-	if err := errors.Join(fromErr, toErr); err != nil {
-		return false, err
+	if err := cmp.Or(originErr, fromErr, toErr); err != nil {
+		return err
 	}
 
 	body := from.body
-	if strings.Contains(recorded, f.heading()) {
+	if from.body != origin.body || strings.Contains(recorded, f.heading()) {
 		body = to.body
-		for name, old := range to.decls {
-			text, ok := from.decls[name]
-			if ok && !strings.Contains(recorded, f.declHeading(name)) {
+		for name := range origin.decls {
+			old, text := to.decls[name], from.decls[name]
+			if old != "" && text != "" && !strings.Contains(recorded, f.declHeading(name)) {
 				body = strings.Replace(body, old, text, 1)
 			}
 		}
 	}
 	if body == to.body {
-		return false, nil
+		return nil
 	}
 	fmt.Println("updated", to.path)
-	return true, os.WriteFile(to.path, []byte(to.header+body), 0o644)
+	return os.WriteFile(to.path, []byte(to.header+body), 0o644)
 }
