@@ -136,6 +136,7 @@ test_lifted_lock() (
     *) REDIS_ADDR=${redis_addrs[0]} ;;
   esac
   export REDIS_ADDR
+  export REDIS_CLUSTER=0 # must mean off, because these servers are not a cluster
   cd "$module"
   check_copy
   test -z "$(gofmt -l .)"

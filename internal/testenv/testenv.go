@@ -3,6 +3,7 @@ package testenv
 
 import (
 	"os"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -21,7 +22,10 @@ func Main(m *testing.M) {
 const longVariable = "REDISLOCK_LONG"
 
 // Long reports whether the slow tests are enabled.
-func Long() bool { return os.Getenv(longVariable) != "" }
+func Long() bool {
+	off := []string{"", "0", "false", "no", "off"}
+	return !slices.Contains(off, os.Getenv(longVariable))
+}
 
 // SkipUnlessLong skips a slow test unless those are enabled.
 func SkipUnlessLong(t *testing.T) {
