@@ -109,11 +109,12 @@ func checkLocksCompile() error {
 	return nil
 }
 
-// findChapter returns the directory of a chapter such as "04" or "fair".
+// findChapter returns the directory of a chapter such as "04", "4" or "fair".
 func findChapter(name string) (string, error) {
 	for _, d := range repo.Lineage {
 		for _, dir := range []string{d.Base, d.Dir} {
-			if short, _, _ := strings.Cut(filepath.Base(dir), "-"); short == name {
+			short, _, _ := strings.Cut(filepath.Base(dir), "-")
+			if short == name || short == "0"+name {
 				return dir, nil
 			}
 		}

@@ -110,6 +110,18 @@ func TestSyncReportsLocksThatNoLongerCompile(t *testing.T) {
 	assert.ErrorContains(t, checkLocksCompile(), "newWaitState undefined")
 }
 
+func TestFindChapter(t *testing.T) {
+	for name, want := range map[string]string{
+		"04":   "04-watchdog",
+		"4":    "04-watchdog",
+		"fair": "04-watchdog/fair",
+	} {
+		dir, err := findChapter(name)
+		require.NoError(t, err)
+		assert.Equal(t, want, dir)
+	}
+}
+
 func TestChangedLinesAnywhereInADeclaration(t *testing.T) {
 	const lines = "func f() {\n1\n2\n3\n4\n5\n6\n7\n8\n9\n}"
 	assert.Equal(t, "-1\n+x\n", changedLines(lines, strings.Replace(lines, "1", "x", 1)))

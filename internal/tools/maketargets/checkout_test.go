@@ -16,14 +16,21 @@ import (
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
-// runInCheckout returns the output of a program that must succeed, if it is installed.
-func runInCheckout(t *testing.T, program string, args ...string) string {
+// execInCheckout returns the output and exit status of a program, if it is installed.
+func execInCheckout(t *testing.T, program string, args ...string) (string, int) {
 	t.Helper()
 	if _, err := exec.LookPath(program); err != nil {
 		t.Skip(program, "is not installed")
 	}
 	output, status, err := repotest.Real(t).Exec(repo.CleanEnv(), program, args...)
 	require.NoError(t, err)
+	return output, status
+}
+
+// runInCheckout is execInCheckout for a program that must succeed.
+func runInCheckout(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	output, status := execInCheckout(t, program, args...)
 	require.Zero(t, status, output)
 	return output
 }
@@ -39,6 +46,29 @@ func TestMakeIgnoresAWorkspace(t *testing.T) {
 	dir := repotest.Dir(t, gosource.Files{"go.work": "go 1.26\n"})
 	t.Setenv("GOWORK", filepath.Join(dir, "go.work"))
 	assert.Contains(t, runInCheckout(t, "make", "diff", "CH=03"), "func Release")
+}
+
+func TestMakeDoesNotShiftArguments(t *testing.T) {
+	output, status := execInCheckout(t, "make", "mutate", "CH=", "N=2")
+	assert.NotZero(t, status)
+	assert.Contains(t, output, "name one chapter. For example: make mutate CH=03 N=1")
+
+	output, status = execInCheckout(t, "make", "mutate", "CH=02 1")
+	assert.NotZero(t, status)
+	assert.Contains(t, output, `no chapter "02 1"`)
+}
+
+// The tour is a shell script, so it cannot share the other targets' code.
+func TestMakeTourReadsTheChapterAsOtherTargetsDo(t *testing.T) {
+	for _, target := range []string{"tour", "diff"} {
+		assert.Equal(t, runInCheckout(t, "make", target, "CH=03"),
+			runInCheckout(t, "make", target, "CH=3 "))
+		for _, bad := range []string{"0", "003", "03-safe"} {
+			output, status := execInCheckout(t, "make", target, "CH="+bad)
+			assert.NotZero(t, status, "%s CH=%s", target, bad)
+			assert.Contains(t, output, "no chapter "+strconv.Quote(bad), target)
+		}
+	}
 }
 
 func TestMakeSyncAcceptsOnlyIfSwitchedOn(t *testing.T) {

@@ -96,17 +96,18 @@ func explore(r *repo.Repo, _ []string) error {
 
 // mutate checks the mutations of all chapters or of one, or shows a single mutation in detail.
 func mutate(r *repo.Repo, args []string) error {
-	if len(args) == 0 {
+	chapter, number := arg(args, 0), arg(args, 1)
+	if chapter == "" && number == "" {
 		return checkMutations(r, r.Chapters...)
 	}
-	ch, err := oneChapter(r, args[:1], "make mutate CH=03")
+	ch, err := oneChapter(r, []string{chapter}, "make mutate CH=03 N=1")
 	if err != nil {
 		return err
 	}
-	if len(args) == 1 {
+	if number == "" {
 		return checkMutations(r, ch)
 	}
-	n, _ := strconv.Atoi(args[1]) // Show rejects 0 and names the valid numbers.
+	n, _ := strconv.Atoi(number) // Show rejects 0 and names the valid numbers.
 	return mutation.Show(r, ch, n, os.Stdout, term.Stdout)
 }
 
@@ -160,13 +161,11 @@ func liftLock(r *repo.Repo, args []string) error {
 }
 
 func copyOptions(args []string) copylock.Options {
-	var padded [4]string // omitted arguments are empty, as when make passes them
-	copy(padded[:], args)
 	opts := copylock.Options{
-		Lock:    padded[0],
-		Dest:    padded[1],
-		Package: padded[2],
-		With:    padded[3],
+		Lock:    arg(args, 0),
+		Dest:    arg(args, 1),
+		Package: arg(args, 2),
+		With:    arg(args, 3),
 		Force:   forced(),
 	}
 	if prefix, set := os.LookupEnv("KEY_PREFIX"); set {
@@ -175,12 +174,20 @@ func copyOptions(args []string) copylock.Options {
 	return opts
 }
 
+// arg returns args[i]. An omitted argument is empty, as when make passes it.
+func arg(args []string, i int) string {
+	if i >= len(args) {
+		return ""
+	}
+	return args[i]
+}
+
 // forced reports whether make was given FORCE=1, which allows a command to replace files.
 func forced() bool { return os.Getenv("FORCE") == "1" }
 
 // oneChapter returns the single chapter that args names. Its errors suggest the example command.
 func oneChapter(r *repo.Repo, args []string, example string) (repo.Chapter, error) {
-	if len(args) != 1 {
+	if len(args) != 1 || args[0] == "" {
 		return repo.Chapter{}, errors.New("name one chapter. For example: " + example)
 	}
 	ch, err := r.Chapter(args[0])

@@ -78,10 +78,11 @@ fi
 started=
 for chapter; do
   position=${chapter#0}
-  if ! timelines=$(ls "0$position"-*/testdata/timelines.txt 2>/dev/null); then
-    echo "there is no chapter \"$chapter\"; choose from$chapters" >&2
+  if ! echo "$chapters " | grep -qF " 0$position "; then
+    echo "no chapter \"$chapter\"; choose from$chapters" >&2
     exit 1
   fi
+  timelines=$(ls "0$position"-*/testdata/timelines.txt) || exit
   if [ -n "$started" ] && [ -t 0 ] && [ -t 1 ]; then
     printf '\nPress Enter for chapter %s, or q and Enter to quit: ' "$chapter"
     if ! read -r answer || [ -n "$answer" ]; then
