@@ -22,6 +22,7 @@ func ReadRequest(r *bufio.Reader) (args []string, raw string, err error) {
 	if raw, err = proto.Read(r); err != nil {
 		return nil, "", err
 	}
+	// Not proto.ReadStrings, which accepts a null argument and allocates 4 KB for each argument.
 	_, rest, _ := strings.Cut(raw, "\r\n") // Skip the array header.
 	for rest != "" {
 		header, data, _ := strings.Cut(rest, "\r\n")

@@ -1,11 +1,10 @@
 package sim
 
 import (
-	"context"
 	"runtime/debug"
 	"sync"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/logging"
 	lua "github.com/yuin/gopher-lua"
 )
 
@@ -27,9 +26,5 @@ var silenceOnce sync.Once
 // SilenceRedisLog turns off the process-wide log of go-redis, which reports every failed dial.
 // Call it before any test runs: it would race with a goroutine that an earlier test left behind.
 func SilenceRedisLog() {
-	silenceOnce.Do(func() { redis.SetLogger(discardLogger{}) })
+	silenceOnce.Do(logging.Disable)
 }
-
-type discardLogger struct{}
-
-func (discardLogger) Printf(context.Context, string, ...any) {}
