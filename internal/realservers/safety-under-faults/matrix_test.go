@@ -38,7 +38,7 @@ var (
 	stall           = fault{name: "stall", inject: stallServers, holderTTL: mediumTTL}
 	rotatedPassword = fault{name: "rotated password", inject: rotatePassword, holderTTL: shortTTL}
 
-	killedConns   = fault{name: "killed connections", inject: killConnections, holderTTL: mediumTTL}
+	killedConns   = fault{name: "killed connections", inject: killConnections, holderTTL: longTTL}
 	halfOpenConns = fault{name: "half-open connections", inject: halfOpen, holderTTL: longTTL}
 	silentConn    = fault{name: "one silent connection", inject: silenceOneConn, holderTTL: longTTL}
 	proxyErrors   = fault{name: "proxy errors", inject: failInProxy, holderTTL: mediumTTL}

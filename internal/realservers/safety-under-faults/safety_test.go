@@ -21,6 +21,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/testenv"
 )
 
@@ -32,7 +33,12 @@ var testedLocks = []locks.Chapter{
 }
 
 // concurrentCases exceeds what t.Parallel allows on a small machine. The cases mostly sleep.
-const concurrentCases = 9
+func concurrentCases() int {
+	if sim.RaceDetector {
+		return 4 // With more, a busy machine takes so long to reconnect that leases expire.
+	}
+	return 9
+}
 
 // startUps limits how many cases open their connections at once. With too many TLS handshakes they
 // time out and are repeated, and a small machine never recovers.
@@ -51,7 +57,7 @@ func TestMain(m *testing.M) {
 func TestLocksStaySafe(t *testing.T) {
 	t.Parallel()
 	var wg sync.WaitGroup
-	slots := make(chan struct{}, concurrentCases)
+	slots := make(chan struct{}, concurrentCases())
 	for _, tc := range testCases() {
 		if tc.isLong && !testenv.Long() {
 			t.Run(tc.name, testenv.SkipUnlessLong)
