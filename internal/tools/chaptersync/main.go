@@ -3,12 +3,15 @@
 // copy of that code.
 //
 //	make sync            check that the locks differ only as differences.txt records
-//	make sync CH=04      first overwrite the shared code of the other locks with that of chapter 04
+//	make sync CH=04      first copy shared code from chapter 04 to the other locks
 //	make sync ACCEPT=1   record the current differences as intended
 //
 // In a file that differs between locks, only the declarations that were identical are copied. Add
 // new declarations and edit the differing ones by hand. Each lock is compared with its base, so
 // fixing one difference can reveal the next.
+//
+// Code passes from lock to lock, so CH=04 also copies an edit in 06 to 07. A file with uncommitted
+// changes gets only chapter 04's own code.
 package main
 
 import (
@@ -86,8 +89,8 @@ func run(from string, accept bool) error {
 	advice := "To copy a change to the other chapters: make sync CH=<the chapter that you edited>\n" +
 		"Declarations that already differed must be edited by hand."
 	if from != "" {
-		advice = "make sync CH=" + from + " cannot copy these. Edit them by hand or, if you also\n" +
-			"changed another chapter, sync from that one."
+		advice = "make sync CH=" + from + " cannot copy the rest. Edit those files by hand,\n" +
+			"or sync from another chapter that you have edited."
 	}
 	diff := textdiff.Unified(textdiff.Side{Name: differencesFile, Text: recorded},
 		textdiff.Side{Name: "now", Text: actual})

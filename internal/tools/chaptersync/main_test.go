@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -53,15 +54,17 @@ func TestSyncCoversEachLockGo(t *testing.T) {
 
 // Chapter 07 gets its code through 06.
 func TestSyncContinuesPastALockThatHasTheChange(t *testing.T) {
-	for _, tc := range []struct{ name, file, old string }{
-		{"identical file", "/production/wait.go", "// waitState"},
-		{"identical declaration", "/lock.go", "the minimum is"},
-		{"declaration that differs between 04 and 06", "/lock.go", "time.Until(deadline"},
+	for _, tc := range []struct{ name, file, before, after string }{
+		{"identical file", "/production/wait.go", "// waitState", "// EDITED"},
+		{"identical declaration", "/lock.go", "the minimum is", "EDITED"},
+		{"differing declaration", "/lock.go", "time.Until(deadline)", "EDITED"},
+		{"new declaration", "/production/errors.go", "\n)\n", "\n)\n\nconst EDITED = 1\n"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			chdirToCopy(t)
-			edit(t, "04-watchdog"+tc.file, tc.old, tc.old+"EDITED")
-			edit(t, "06-redlock"+tc.file, tc.old, tc.old+"EDITED")
+			commitCopy(t)
+			edit(t, "04-watchdog"+tc.file, tc.before, tc.after)
+			edit(t, "06-redlock"+tc.file, tc.before, tc.after)
 
 			require.NoError(t, run("04", false))
 			assert.Contains(t, repotest.ReadFile(t, "07-failover-demo"+tc.file), "EDITED")
@@ -69,19 +72,23 @@ func TestSyncContinuesPastALockThatHasTheChange(t *testing.T) {
 	}
 }
 
-func TestSyncKeepsEditsToCodeThatTheChapterLacks(t *testing.T) {
-	chdirToCopy(t)
-	const lock, errs = "07-failover-demo/lock.go", "07-failover-demo/production/errors.go"
-	edit(t, "04-watchdog/lock.go", "the minimum is", "the COPIED minimum is")
-	edit(t, lock, "func quorum(", "// KEPT\nfunc quorum(")
-	edit(t, errs, "\n)\n", "\n)\n\nconst KEPT = 1\n") // the file was identical in 06
+func TestSyncKeepsEditsToCodeThatTheChapterDoesNotShare(t *testing.T) {
+	for _, tc := range []struct{ name, file, before, after string }{
+		{"missing in 04", "/lock.go", "func quorum(", "// KEPT\nfunc quorum("},
+		{"different in 04", "/lock.go", "func Watch(", "// KEPT\nfunc Watch("},
+		{"new declaration", "/production/errors.go", "\n)\n", "\n)\n\nconst KEPT = 1\n"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			chdirToCopy(t)
+			commitCopy(t)
+			edit(t, "04-watchdog/lock.go", "the minimum is", "COPIED")
+			edit(t, "07-failover-demo"+tc.file, tc.before, tc.after)
 
-	err := run("04", false)
-	require.ErrorContains(t, err, "KEPT")
-	assert.ErrorContains(t, err, "make sync CH=04 cannot copy these")
-	assert.Contains(t, repotest.ReadFile(t, lock), "COPIED")
-	assert.Contains(t, repotest.ReadFile(t, lock), "KEPT")
-	assert.Contains(t, repotest.ReadFile(t, errs), "KEPT")
+			assert.ErrorContains(t, run("04", false), "make sync CH=04 cannot copy")
+			assert.Contains(t, repotest.ReadFile(t, "07-failover-demo/lock.go"), "COPIED")
+			assert.Contains(t, repotest.ReadFile(t, "07-failover-demo"+tc.file), "KEPT")
+		})
+	}
 }
 
 func TestSyncComparesRetryWithWaitForLock(t *testing.T) {
@@ -143,6 +150,24 @@ func chdirToCopy(t *testing.T) {
 		require.NoError(t, gosource.Files{name: repotest.ReadFile(t, name)}.Write(root))
 	}
 	t.Chdir(root)
+}
+
+// commitCopy makes that copy a git repository without uncommitted changes.
+func commitCopy(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("git is not installed")
+	}
+	for _, args := range []string{
+		"init",
+		"add .",
+		"-c user.name=test -c user.email=test@example.com -c maintenance.auto=false commit -m copy",
+	} {
+		cmd := exec.Command("git", strings.Fields(args)...)
+		// Without the user's settings, or a hook's GIT_DIR, which names the real repository.
+		cmd.Env = []string{"GIT_CONFIG_NOSYSTEM=1"}
+		out, err := cmd.CombinedOutput()
+		require.NoError(t, err, "%s", out)
+	}
 }
 
 func edit(t *testing.T, path, before, after string) {

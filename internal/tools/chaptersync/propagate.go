@@ -3,7 +3,9 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 )
@@ -35,8 +37,7 @@ func propagate(files []filePair, origin, dir, recorded string) error {
 	return nil
 }
 
-// copyShared copies a whole file or, if its versions are meant to differ, the declarations that
-// are not. It skips declarations that the origin lacks, so as not to undo an unrelated edit.
+// copyShared updates one file of a pair from the other.
 func copyShared(f filePair, originDir, fromDir, toDir, recorded string) error {
 	origin, originErr := parseFile(originDir, f.name)
 	from, fromErr := parseFile(fromDir, f.name)
@@ -45,19 +46,42 @@ func copyShared(f filePair, originDir, fromDir, toDir, recorded string) error {
 		return err
 	}
 
+	shared := maps.Clone(from.decls)
+	maps.DeleteFunc(shared, func(name, _ string) bool {
+		return strings.Contains(recorded, f.declHeading(name))
+	})
+	wholeFile := !strings.Contains(recorded, f.heading())
+	if from.body != origin.body && !isCommitted(to.path) {
+		// Only the origin's own code may overwrite an edit that git cannot restore.
+		maps.DeleteFunc(shared, func(name, text string) bool { return text != origin.decls[name] })
+		wholeFile = false
+	}
+
 	body := from.body
-	if from.body != origin.body || strings.Contains(recorded, f.heading()) {
-		body = to.body
-		for name := range origin.decls {
-			old, text := to.decls[name], from.decls[name]
-			if old != "" && text != "" && !strings.Contains(recorded, f.declHeading(name)) {
-				body = strings.Replace(body, old, text, 1)
-			}
-		}
+	if !wholeFile {
+		body = replaceDecls(to, shared)
 	}
 	if body == to.body {
 		return nil
 	}
 	fmt.Println("updated", to.path)
 	return os.WriteFile(to.path, []byte(to.header+body), 0o644)
+}
+
+// replaceDecls returns a file's body with new texts for its declarations. It adds none.
+func replaceDecls(file sourceFile, texts map[string]string) string {
+	body := file.body
+	for name, old := range file.decls {
+		if text, ok := texts[name]; ok {
+			body = strings.Replace(body, old, text, 1)
+		}
+	}
+	return body
+}
+
+// isCommitted reports whether git has the file as it is now.
+func isCommitted(path string) bool {
+	changes, err := exec.Command("git", "status", "--porcelain", "--ignored",
+		"--untracked-files=all", "--", path).Output()
+	return err == nil && len(changes) == 0
 }
