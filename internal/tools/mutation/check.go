@@ -20,7 +20,7 @@ func Check(r *repo.Repo, ch repo.Chapter, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	baseline, err := testWith(r, ch, ch.Code, allTests(ch))
+	baseline, err := testWith(r, ch, ch.Code, testPackages(ch))
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (m Mutation) check(r *repo.Repo, ch repo.Chapter) error {
 		return err
 	}
 	// Only the listed tests run. A mutated lock can race, so the others' results vary.
-	selection := append(allTests(ch), gotest.RunFlag(m.Fails...))
+	selection := append(testPackages(ch), gotest.RunFlag(m.Fails...))
 	result, err := testWith(r, ch, mutant.Code, selection)
 	if err != nil {
 		return err

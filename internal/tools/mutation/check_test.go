@@ -97,7 +97,7 @@ func TestPanics(t *testing.T) { if Two() != 2 { panic(Two()) } }
 
 func TestGoCommandErrorIsNotATestFailure(t *testing.T) {
 	r := repotest.New(t, gosource.Files{"go.mod": "module x\n\nno such directive\n"})
-	_, err := testWith(r, r.Chapters[0], r.Chapters[0].Code, allTests(r.Chapters[0]))
+	_, err := testWith(r, r.Chapters[0], r.Chapters[0].Code, testPackages(r.Chapters[0]))
 	assert.ErrorContains(t, err, "go test did not start:\ngo: errors parsing go.mod")
 }
 

@@ -46,8 +46,8 @@ func testWith(
 	return result, nil
 }
 
-// allTests selects the tests of the lock and the chapter's scenarios.
-func allTests(ch repo.Chapter) []string {
+// testPackages returns the packages with the lock's tests and the chapter's scenarios.
+func testPackages(ch repo.Chapter) []string {
 	return []string{"./" + ch.CodeDir, "./" + ch.Dir}
 }
 
