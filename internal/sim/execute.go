@@ -56,7 +56,7 @@ func (n *Node) execute(r *request) string {
 		Reply:  n.world.tokens.replace(client, formatReply(reply)),
 		Before: oldOwner,
 		After:  n.owners[key].client,
-		TTL:    n.TTL(key),
+		TTL:    n.ttl(key),
 		Late:   r.delay,
 	}
 	if r.loseReply {
@@ -83,7 +83,7 @@ func (n *Node) dispatch(r *request) string {
 // updateOwner runs after a client's command. A client that creates or changes a key becomes its
 // owner, unless it wrote another client's token, as the fair lock does in a handoff.
 func (n *Node) updateOwner(key, client, oldContent string) {
-	ttl := n.TTL(key)
+	ttl := n.ttl(key)
 	if ttl == 0 {
 		delete(n.owners, key)
 		return

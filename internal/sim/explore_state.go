@@ -145,7 +145,7 @@ func (s *scheduler) describeNodes(numbers numbering) (byOwner map[string][]strin
 		for _, key := range n.server.Keys() {
 			o, owned := n.owners[key]
 			if !owned {
-				o.expires = s.world.Now() + n.TTL(key)
+				o.expires = s.world.Now() + n.ttl(key)
 			}
 			// A hash's fields can be random tokens, so sort them by their labels.
 			fields := strings.Split(s.world.tokens.replace(o.client, n.content(key)), ", ")

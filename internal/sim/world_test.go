@@ -3,6 +3,7 @@ package sim
 import (
 	"os"
 	"os/exec"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,6 +37,25 @@ func TestExpiries(t *testing.T) {
 		}
 	}
 	require.Equal(t, []string{"1s O i", "2s N j", "2s O k", "3s N k"}, keys)
+}
+
+// A key that a client deletes during the call must not look like a key without a TTL.
+func TestTTLIsAtomic(t *testing.T) {
+	Run(t, func(w *World) {
+		n := w.AddNode("Redis")
+		rdb := w.AddClient("A", n).Redis()
+		var done atomic.Bool
+		go func() {
+			defer done.Store(true)
+			for range 1000 {
+				rdb.Set(ctx, "k", "1", sec)
+				rdb.Del(ctx, "k")
+			}
+		}()
+		for !done.Load() {
+			require.NotEqual(w, Forever, n.TTL("k"))
+		}
+	})
 }
 
 // A token is named after the client that first sent it, in both commands and replies.
