@@ -124,7 +124,7 @@ func (t *fixture) errorReplies() []string {
 	return replies
 }
 
-// timeout returns a context that times out after d, or later when a case is being repeated.
+// timeout returns a context that times out after d, or later if runOnServer allows more time.
 func (t *fixture) timeout(d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(ctx, d*time.Duration(t.timeoutFactor))
 	context.AfterFunc(ctx, cancel)

@@ -92,7 +92,7 @@ func simulate(t *testing.T, ch locks.Chapter, c testCase) result {
 // RunOnRealRedis tests the guarantees that all locks share against redis-server.
 func RunOnRealRedis(t *testing.T, ch locks.Chapter) {
 	// The cases mostly wait for timeouts, so run more at once than t.Parallel would.
-	const concurrency = 8
+	concurrency := scaled(8, 4)
 	idle := make(chan *redistest.Server, concurrency)
 	for range concurrency {
 		// The append-only file survives a killed process without fsync, which is slow.
@@ -128,7 +128,7 @@ func runOnServer(t *testing.T, ch locks.Chapter, c testCase, server *redistest.S
 		return f.run(c)
 	}
 
-	r := attempt(1)
+	r := attempt(scaled(1, 3)) // The race detector slows every round trip.
 	if !r.failed() {
 		return r
 	}
