@@ -86,7 +86,7 @@ func selectCases(all []testCase, ch locks.Chapter, environments ...environment) 
 	return selected
 }
 
-// scaled chooses a repetition count, which is lower under the much slower race detector.
+// scaled chooses a number, such as a repetition count, to suit the much slower race detector.
 func scaled(normal, withRaceDetector int) int {
 	if sim.RaceDetector {
 		return withRaceDetector
