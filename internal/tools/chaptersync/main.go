@@ -6,12 +6,13 @@
 //	make sync CH=04      first copy shared code from chapter 04 to the other locks
 //	make sync ACCEPT=1   record the current differences as intended
 //
-// In a file that differs between locks, only the declarations that were identical are copied. Add
-// new declarations and edit the differing ones by hand. Each lock is compared with its base, so
-// fixing one difference can reveal the next.
+// A file that was identical in two locks is replaced whole. In any other file, only the
+// declarations that were identical are copied. Add new declarations and edit the differing ones by
+// hand. Each lock is compared with its base, so fixing one difference can reveal the next.
 //
-// Code passes from lock to lock, so CH=04 also copies an edit in 06 to 07. A file with uncommitted
-// changes gets only chapter 04's own code.
+// Code passes from lock to lock, as from 04 through 06 to 07. If 07's file is committed, it gets
+// all the code that it shares with 06. If not, it gets only 04's code, and only if the sync has
+// just updated 06's file. Outside a git checkout, no file counts as committed.
 package main
 
 import (
@@ -70,7 +71,7 @@ func run(from string, accept bool) error {
 			return err
 		}
 		for _, origin := range []string{dir, repo.LockerDir(dir)} {
-			if err := propagate(files, origin, origin, recorded); err != nil {
+			if err := propagate(files, origin, origin, recorded, false); err != nil {
 				return err
 			}
 		}
@@ -89,8 +90,8 @@ func run(from string, accept bool) error {
 	advice := "To copy a change to the other chapters: make sync CH=<the chapter that you edited>\n" +
 		"Declarations that already differed must be edited by hand."
 	if from != "" {
-		advice = "make sync CH=" + from + " cannot copy the rest. Edit those files by hand,\n" +
-			"or sync from another chapter that you have edited."
+		advice = "These differences remain after make sync CH=" + from + ".\n" +
+			"If you have edited another chapter too, sync from that one. If not, edit them by hand."
 	}
 	diff := textdiff.Unified(textdiff.Side{Name: differencesFile, Text: recorded},
 		textdiff.Side{Name: "now", Text: actual})

@@ -84,9 +84,48 @@ func TestSyncKeepsEditsToCodeThatTheChapterDoesNotShare(t *testing.T) {
 			edit(t, "04-watchdog/lock.go", "the minimum is", "COPIED")
 			edit(t, "07-failover-demo"+tc.file, tc.before, tc.after)
 
-			assert.ErrorContains(t, run("04", false), "make sync CH=04 cannot copy")
+			assert.ErrorContains(t, run("04", false), "remain after make sync CH=04")
 			assert.Contains(t, repotest.ReadFile(t, "07-failover-demo/lock.go"), "COPIED")
 			assert.Contains(t, repotest.ReadFile(t, "07-failover-demo"+tc.file), "KEPT")
+		})
+	}
+}
+
+func TestSyncContinuesPastSeveralLocksThatHaveTheChange(t *testing.T) {
+	chdirToCopy(t)
+	commitCopy(t)
+	for _, dir := range []string{"07-failover-demo", "06-redlock", "04-watchdog"} {
+		edit(t, dir+"/production/wait.go", "// waitState", "// EDITED")
+	}
+
+	require.NoError(t, run("07", false))
+	assert.Contains(t, repotest.ReadFile(t, "05-reentrant/production/wait.go"), "EDITED")
+}
+
+// Both edits are in files that all locks share. Only chapter 06 lies between them.
+func TestSyncKeepsAnEditBehindALockThatIsUpToDate(t *testing.T) {
+	for _, tc := range []struct {
+		name, first, second string
+		hasGit              bool
+	}{
+		{"04 first", "04", "07", true},
+		{"07 first", "07", "04", true},
+		{"without git", "04", "07", false},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			chdirToCopy(t)
+			if tc.hasGit {
+				commitCopy(t)
+			}
+			edit(t, "04-watchdog/production/wait.go", "// waitState", "// EDITED")
+			edit(t, "07-failover-demo/production/token.go", "\n)\n", "\n)\n\nconst ADDED = 1\n")
+
+			require.ErrorContains(t, run(tc.first, false), "differ in new ways")
+			require.NoError(t, run(tc.second, false))
+			for _, dir := range []string{"04-watchdog", "07-failover-demo"} {
+				assert.Contains(t, repotest.ReadFile(t, dir+"/production/wait.go"), "EDITED")
+				assert.Contains(t, repotest.ReadFile(t, dir+"/production/token.go"), "ADDED")
+			}
 		})
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// propagate copies shared code from the lock in dir to its neighbours, and on from there. The copying
-// began at the lock in origin.
-func propagate(files []filePair, origin, dir, recorded string) error {
+// propagate copies shared code from the lock in dir to its neighbours, and on from there. The
+// copying began at the lock in origin. With keepEdits, it skips files that are not committed.
+func propagate(files []filePair, origin, dir, recorded string, keepEdits bool) error {
 	for _, f := range files {
 		var target string
 		switch dir {
@@ -23,27 +23,44 @@ func propagate(files []filePair, origin, dir, recorded string) error {
 		default:
 			continue
 		}
-		if err := copyShared(f, origin, dir, target, recorded); err != nil {
+		file, body, err := syncedBody(f, origin, dir, target, recorded)
+		if err != nil {
 			return err
 		}
-		// Continue even if the target was up to date, because its neighbours may not be.
+		upToDate := body == file.body
+		if !upToDate {
+			if keepEdits && !isCommitted(file.path) {
+				fmt.Printf("skipped %s: it is not committed\n", file.path)
+				continue
+			}
+			if err := os.WriteFile(file.path, []byte(file.header+body), 0o644); err != nil {
+				return err
+			}
+			fmt.Println("updated", file.path)
+		}
+
+		// Behind a lock that is up to date, a file that differs may lack the change, or may have
+		// an edit of its own. So continue, but overwrite only what git can restore.
 		remaining := slices.DeleteFunc(slices.Clone(files), func(other filePair) bool {
 			return other == f || other.name != f.name
 		})
-		if err := propagate(remaining, origin, target, recorded); err != nil {
+		err = propagate(remaining, origin, target, recorded, keepEdits || upToDate)
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// copyShared updates one file of a pair from the other.
-func copyShared(f filePair, originDir, fromDir, toDir, recorded string) error {
+// syncedBody returns a pair's file in toDir, and its body with the shared code of the other file.
+func syncedBody(
+	f filePair, originDir, fromDir, toDir, recorded string,
+) (sourceFile, string, error) {
 	origin, originErr := parseFile(originDir, f.name)
 	from, fromErr := parseFile(fromDir, f.name)
 	to, toErr := parseFile(toDir, f.name)
 	if err := cmp.Or(originErr, fromErr, toErr); err != nil {
-		return err
+		return sourceFile{}, "", err
 	}
 
 	shared := maps.Clone(from.decls)
@@ -57,15 +74,10 @@ func copyShared(f filePair, originDir, fromDir, toDir, recorded string) error {
 		wholeFile = false
 	}
 
-	body := from.body
-	if !wholeFile {
-		body = replaceDecls(to, shared)
+	if wholeFile {
+		return to, from.body, nil
 	}
-	if body == to.body {
-		return nil
-	}
-	fmt.Println("updated", to.path)
-	return os.WriteFile(to.path, []byte(to.header+body), 0o644)
+	return to, replaceDecls(to, shared), nil
 }
 
 // replaceDecls returns a file's body with new texts for its declarations. It adds none.
