@@ -30,6 +30,9 @@ const withLease = "4238838"
 // withSplitVote is the first release in which production locks 06 and 07 have splitvote.go.
 const withSplitVote = "870a3f2"
 
+// withCopy is the first release that has make copy.
+const withCopy = "77657d3"
+
 // corrected matches beforeProduction's tests that expect a wrong result: success from a resent
 // release that no longer finds its token.
 const corrected = "^(TestUnlockSurvivesLostReply|TestReentryReleaseIsIdempotent)$"
@@ -43,7 +46,8 @@ func TestReleasedTestsPass(t *testing.T) {
 	work, err := newWorkspace(root, t.TempDir())
 	require.NoError(t, err)
 
-	for _, commit := range []string{beforeProduction, withProduction, withLease, withSplitVote} {
+	commits := []string{beforeProduction, withProduction, withLease, withSplitVote, withCopy}
+	for _, commit := range commits {
 		release := filepath.Join(work.released, commit)
 		packages, err := fs.Glob(os.DirFS(release), "0*")
 		require.NoError(t, err)
@@ -80,7 +84,7 @@ func TestReleasedExercisesAreJudged(t *testing.T) {
 	t.Run(withProduction, func(t *testing.T) {
 		judgeExercises(t, withProduction, "./internal/gen")
 	})
-	for _, commit := range []string{withLease, withSplitVote} {
+	for _, commit := range []string{withLease, withSplitVote, withCopy} {
 		t.Run(commit, func(t *testing.T) {
 			judgeExercises(t, commit, "./internal/tools/maketargets")
 		})
@@ -124,6 +128,7 @@ func TestLiftedCopiesUpdateCleanly(t *testing.T) {
 	})
 	t.Run(withLease, func(t *testing.T) { updateCopies(t, withLease) })
 	t.Run(withSplitVote, func(t *testing.T) { updateCopies(t, withSplitVote) })
+	t.Run(withCopy, func(t *testing.T) { updateCopies(t, withCopy) })
 }
 
 // updateCopies takes the files that every lock has gained since the release.
@@ -150,7 +155,8 @@ func updateCopies(t *testing.T, commit string, newFiles ...string) {
 			assert.NotEqual(t, before.header, after.header, "the copy was not updated")
 			assert.Equal(t, before.packageName, after.packageName)
 			want := append(before.files, newFiles...)
-			if commit != withSplitVote && (lock == "06" || lock == "07") {
+			lacksSplitVote := commit == beforeProduction || commit == withLease
+			if lacksSplitVote && (lock == "06" || lock == "07") {
 				want = append(want, "splitvote.go")
 			}
 			assert.ElementsMatch(t, want, after.files, "a file was added, removed or backed up")

@@ -15,6 +15,7 @@ import (
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
 	v5fair "example.com/released/4238838/04-watchdog/fair"
+	v7fair "example.com/released/77657d3/04-watchdog/fair"
 	v6fair "example.com/released/870a3f2/04-watchdog/fair"
 	v4fair "example.com/released/c1459f7/04-watchdog/fair"
 	v3fair "example.com/released/d3b731e/04-watchdog/fair"
@@ -30,6 +31,7 @@ var fairVersions = map[string]opener{
 	v4:              single(v4fair.New),
 	v5:              single(v5fair.New),
 	v6:              single(v6fair.New),
+	v7:              single(v7fair.New),
 	"current":       single(fair.New),
 	v2 + "-named":   single(v2fair.New, v2fair.WithHolder(holderName)),
 	"current-named": single(fair.New, fair.WithHolder(holderName)),

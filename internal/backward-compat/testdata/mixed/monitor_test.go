@@ -15,6 +15,8 @@ import (
 	"example.com/redislock/internal/locks"
 	v5ch04 "example.com/released/4238838/04-watchdog/production"
 	v5monitor "example.com/released/4238838/07-failover-demo/monitor"
+	v7ch04 "example.com/released/77657d3/04-watchdog/production"
+	v7monitor "example.com/released/77657d3/07-failover-demo/monitor"
 	v6ch04 "example.com/released/870a3f2/04-watchdog/production"
 	v6monitor "example.com/released/870a3f2/07-failover-demo/monitor"
 	v1ch04 "example.com/released/9324c4e/04-watchdog"
@@ -33,6 +35,7 @@ func TestReleasedMetricsExist(t *testing.T) {
 	for release, m := range map[string]prometheus.Collector{
 		v1: v1monitor.New(), v2: v2monitor.New(), v3: v3monitor.New(),
 		v4: v4monitor.New(), v5: v5monitor.New(), v6: v6monitor.New(),
+		v7: v7monitor.New(),
 	} {
 		assert.Subset(t, current, metrics(t, m), release)
 	}
@@ -63,6 +66,7 @@ func TestHookWithLocksFromOlderReleases(t *testing.T) {
 	for release, open := range map[string]opener{
 		v1: single(v1ch04.New), v2: single(v2fair.New), v3: single(v3ch04.New),
 		v4: single(v4ch04.New), v5: single(v5ch04.New), v6: single(v6ch04.New),
+		v7: single(v7ch04.New),
 	} {
 		t.Run(release, func(t *testing.T) {
 			ctx := t.Context()

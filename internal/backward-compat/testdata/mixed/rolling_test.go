@@ -19,6 +19,7 @@ import (
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 	v5ch07 "example.com/released/4238838/07-failover-demo/production"
+	v7ch07 "example.com/released/77657d3/07-failover-demo/production"
 	v6ch07 "example.com/released/870a3f2/07-failover-demo/production"
 	v1ch07 "example.com/released/9324c4e/07-failover-demo"
 	v4ch07 "example.com/released/c1459f7/07-failover-demo/production"
@@ -201,6 +202,7 @@ func TestOldAndNewGuardsShareData(t *testing.T) {
 	t.Run(v4, func(t *testing.T) { checkGuards(t, v4ch07.NewGuard, v4ch07.ErrStale) })
 	t.Run(v5, func(t *testing.T) { checkGuards(t, v5ch07.NewGuard, v5ch07.ErrStale) })
 	t.Run(v6, func(t *testing.T) { checkGuards(t, v6ch07.NewGuard, v6ch07.ErrStale) })
+	t.Run(v7, func(t *testing.T) { checkGuards(t, v7ch07.NewGuard, v7ch07.ErrStale) })
 }
 
 func checkGuards[G guard](t *testing.T, openOld func(redis.UniversalClient) G, oldErrStale error) {

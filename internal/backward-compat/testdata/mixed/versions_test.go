@@ -15,6 +15,12 @@ import (
 	v5ch05 "example.com/released/4238838/05-reentrant/production"
 	v5ch06 "example.com/released/4238838/06-redlock/production"
 	v5ch07 "example.com/released/4238838/07-failover-demo/production"
+	v7ch03 "example.com/released/77657d3/03-safe-release/production"
+	v7fair "example.com/released/77657d3/04-watchdog/fair"
+	v7ch04 "example.com/released/77657d3/04-watchdog/production"
+	v7ch05 "example.com/released/77657d3/05-reentrant/production"
+	v7ch06 "example.com/released/77657d3/06-redlock/production"
+	v7ch07 "example.com/released/77657d3/07-failover-demo/production"
 	v6ch03 "example.com/released/870a3f2/03-safe-release/production"
 	v6fair "example.com/released/870a3f2/04-watchdog/fair"
 	v6ch04 "example.com/released/870a3f2/04-watchdog/production"
@@ -88,6 +94,7 @@ var lineages = []lineage{
 			{v4, single(v4ch03.New), v4ch03.ErrNotAcquired, v4ch03.ErrStolen},
 			{v5, single(v5ch03.New), v5ch03.ErrNotAcquired, v5ch03.ErrStolen},
 			{v6, single(v6ch03.New), v6ch03.ErrNotAcquired, v6ch03.ErrStolen},
+			{v7, single(v7ch03.New), v7ch03.ErrNotAcquired, v7ch03.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -109,6 +116,7 @@ var lineages = []lineage{
 			{v4, single(v4ch04.New), v4ch04.ErrNotAcquired, v4ch04.ErrStolen},
 			{v5, single(v5ch04.New), v5ch04.ErrNotAcquired, v5ch04.ErrStolen},
 			{v6, single(v6ch04.New), v6ch04.ErrNotAcquired, v6ch04.ErrStolen},
+			{v7, single(v7ch04.New), v7ch04.ErrNotAcquired, v7ch04.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -130,6 +138,7 @@ var lineages = []lineage{
 			{v4, single(v4fair.New), v4fair.ErrNotAcquired, v4fair.ErrStolen},
 			{v5, single(v5fair.New), v5fair.ErrNotAcquired, v5fair.ErrStolen},
 			{v6, single(v6fair.New), v6fair.ErrNotAcquired, v6fair.ErrStolen},
+			{v7, single(v7fair.New), v7fair.ErrNotAcquired, v7fair.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -151,6 +160,7 @@ var lineages = []lineage{
 			{v4, single(v4ch05.New), v4ch05.ErrNotAcquired, v4ch05.ErrStolen},
 			{v5, single(v5ch05.New), v5ch05.ErrNotAcquired, v5ch05.ErrStolen},
 			{v6, single(v6ch05.New), v6ch05.ErrNotAcquired, v6ch05.ErrStolen},
+			{v7, single(v7ch05.New), v7ch05.ErrNotAcquired, v7ch05.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -172,6 +182,7 @@ var lineages = []lineage{
 			{v4, quorum(v4ch06.New), v4ch06.ErrNotAcquired, v4ch06.ErrStolen},
 			{v5, quorum(v5ch06.New), v5ch06.ErrNotAcquired, v5ch06.ErrStolen},
 			{v6, quorum(v6ch06.New), v6ch06.ErrNotAcquired, v6ch06.ErrStolen},
+			{v7, quorum(v7ch06.New), v7ch06.ErrNotAcquired, v7ch06.ErrStolen},
 		},
 	},
 	{
@@ -192,6 +203,7 @@ var lineages = []lineage{
 			{v4, quorum(v4ch07.New), v4ch07.ErrNotAcquired, v4ch07.ErrStolen},
 			{v5, quorum(v5ch07.New), v5ch07.ErrNotAcquired, v5ch07.ErrStolen},
 			{v6, quorum(v6ch07.New), v6ch07.ErrNotAcquired, v6ch07.ErrStolen},
+			{v7, quorum(v7ch07.New), v7ch07.ErrNotAcquired, v7ch07.ErrStolen},
 		},
 	},
 }
