@@ -1,4 +1,5 @@
-// Package testenv has what test packages share: a TestMain, and the switch for slow tests.
+// Package testenv has what test packages share: a TestMain, the switch for slow tests, and a loop
+// that breaks the connection at each command of a recipe.
 package testenv
 
 import (
