@@ -6,13 +6,15 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// sell decrements the item's stock if any is left, and reports whether it did.
-func sell(ctx context.Context, rdb redis.Scripter, item string) (bool, error) {
+// sell takes one item from the stock for an order, or returns false if none is left. Repeating it
+// for the same order returns true and changes nothing. In a cluster, item needs a hash tag.
+func sell(ctx context.Context, rdb redis.Scripter, item, order string) (bool, error) {
 	const script = `-- sell
+if redis.call('SISMEMBER', KEYS[2], ARGV[1]) == 1 then return 1 end
 if tonumber(redis.call('GET', KEYS[1]) or '0') < 1 then return 0 end
 redis.call('DECR', KEYS[1])
-return 1`
-	return rdb.Eval(ctx, script, []string{item}).Bool()
+return redis.call('SADD', KEYS[2], ARGV[1])`
+	return rdb.Eval(ctx, script, []string{item, item + ":orders"}, order).Bool()
 }
 
 // allow counts a call and reports whether it is within the limit. The one-minute window starts

@@ -1,6 +1,7 @@
 package choosing
 
 import (
+	"crypto/rand"
 	"testing"
 
 	"github.com/alicebob/miniredis/v2"
@@ -9,11 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
 func TestAtomicUpdateNeedsNoLock(t *testing.T) {
 	sold, stock := runConcurrently(t, "3", func(rdb redis.UniversalClient) (bool, error) {
-		return sell(ctx, rdb, key)
+		return sell(ctx, rdb, key, rand.Text())
 	})
 	assert.Equal(t, 3, sold)
 	assert.Equal(t, "0", stock)
@@ -41,6 +43,55 @@ func TestRateLimitNeedsNoLock(t *testing.T) {
 	})
 	assert.Equal(t, 3, allowed)
 	assert.Empty(t, counter, "the counter expires after a minute")
+}
+
+func TestSellOnABrokenConnection(t *testing.T) {
+	for before, after := range map[string]string{"5": "4", "1": "0"} {
+		t.Run("stock of "+before, func(t *testing.T) {
+			testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+				trial.Node.Set(key, before, 0)
+				sold, err := sell(ctx, trial.Client.Redis(), key, "order:1")
+				assert.NoError(trial, err)
+				assert.True(trial, sold)
+				assert.Equal(trial, after, trial.Node.Value(key))
+			})
+		})
+	}
+}
+
+func TestTransitionOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		trial.Node.Set(key, "new", 0)
+		changed, err := transition(ctx, trial.Client.Redis(), key, "new", "paid")
+		assert.NoError(trial, err)
+		assert.Equal(trial, trial.LostReply == "", changed, "false after a lost reply")
+		assert.Equal(trial, "paid", trial.Node.Value(key))
+	})
+}
+
+func TestCreditOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		trial.Node.Set(key, "100", 0)
+		applied, err := credit(ctx, trial.Client.Redis(), key, "request:1", 50)
+		assert.NoError(trial, err)
+		assert.Equal(trial, trial.LostReply == "", applied, "false after a lost reply")
+		assert.Equal(trial, "150", trial.Node.Value(key))
+	})
+}
+
+func TestRateLimitOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		allowed, err := allow(ctx, trial.Client.Redis(), key, 1)
+		assert.NoError(trial, err)
+		assert.Positive(trial, trial.Node.TTL(key))
+		if trial.LostReply != "" {
+			assert.False(trial, allowed)
+			assert.Equal(trial, "2", trial.Node.Value(key), "the call counts twice")
+			return
+		}
+		assert.True(trial, allowed)
+		assert.Equal(trial, "1", trial.Node.Value(key))
+	})
 }
 
 // A script that records the request ID first and then fails mistakes the retry for a duplicate.

@@ -2,20 +2,24 @@ package choosing
 
 import (
 	"context"
+	"crypto/rand"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	lock "example.com/redislock/04-watchdog"
 )
 
 // runNightly runs job unless the run for date, such as "2026-12-18", is claimed or done.
+// A job that stops early must return an error, or its run is recorded as done.
 func runNightly(
-	ctx context.Context, rdb redis.Cmdable, date string, job func(context.Context) error,
+	ctx context.Context, rdb redis.UniversalClient, date string, job func(context.Context) error,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, 50*time.Minute) // stop before the claim expires
 	defer cancel()
 
 	key := "report:" + date
-	claimed, err := rdb.SetNX(ctx, key, "begun", time.Hour).Result()
+	_, claimed, err := lock.Acquire(ctx, rdb, key, rand.Text(), time.Hour)
 	if err != nil || !claimed {
 		return err
 	}

@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/testenv"
 )
 
 func TestNightlyJobRunsOnce(t *testing.T) {
@@ -55,4 +58,17 @@ func TestNightlyJobFinishesDuringShutdown(t *testing.T) {
 	server.FastForward(time.Hour)
 	require.NoError(t, runNightly(ctx, rdb, "2026-12-18", job))
 	require.Equal(t, 1, runs)
+}
+
+func TestNightlyJobOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		runs := 0
+		job := func(context.Context) error {
+			runs++
+			return nil
+		}
+		assert.NoError(trial, runNightly(ctx, trial.Client.Redis(), "2026-12-18", job))
+		assert.Equal(trial, 1, runs)
+		assert.Equal(trial, "done", trial.Node.Value("report:2026-12-18"))
+	})
 }

@@ -9,18 +9,27 @@ import (
 
 var errSoldOut = errors.New("sold out")
 
-// sellOptimistically decrements the stock, retrying if it changes between the read and the write.
-func sellOptimistically(ctx context.Context, rdb redis.UniversalClient, item string) error {
+// sellOptimistically takes one item for an order, and retries if the stock changes between the read
+// and the write. After any error but errSoldOut, call it again to learn the outcome. In a cluster,
+// item needs a hash tag.
+func sellOptimistically(ctx context.Context, rdb redis.UniversalClient, item, order string) error {
+	orders := item + ":orders"
 	attempt := func(tx *redis.Tx) error {
 		stock, err := tx.Get(ctx, item).Int()
 		if err != nil {
+			return err
+		}
+		alreadySold, err := tx.SIsMember(ctx, orders, order).Result()
+		if err != nil || alreadySold {
 			return err
 		}
 		if stock < 1 {
 			return errSoldOut
 		}
 		_, err = tx.TxPipelined(ctx, func(pipe redis.Pipeliner) error {
-			return pipe.Set(ctx, item, stock-1, 0).Err()
+			pipe.Set(ctx, item, stock-1, 0)
+			pipe.SAdd(ctx, orders, order)
+			return nil
 		})
 		return err
 	}

@@ -10,6 +10,10 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/testenv"
 )
 
 // Ten clients charge the same payment, and the provider's first reply is lost.
@@ -42,14 +46,59 @@ func TestChargeIsIdempotent(t *testing.T) {
 	assert.Greater(t, requests, 1)
 }
 
+// countCharges returns a provider that approves every request, and counts them.
+func countCharges(charges *int) providerFunc {
+	return func(context.Context, string) error {
+		*charges++
+		return nil
+	}
+}
+
 func TestChargeSkipsSettledPayment(t *testing.T) {
 	server := miniredis.RunT(t)
-	require.NoError(t, server.Set(key, "paid"))
-	err := charge(ctx, connect(t, server.Addr()), key, func(context.Context, string) error {
-		t.Error("a settled payment was sent to the provider")
-		return nil
+	rdb := connect(t, server.Addr())
+	require.NoError(t, server.Set("payment:1", "paid"))
+	require.NoError(t, server.Set("payment:2", "declined"))
+	charges := 0
+	provider := countCharges(&charges)
+
+	assert.NoError(t, charge(ctx, rdb, "payment:1", provider))
+	assert.ErrorContains(t, charge(ctx, rdb, "payment:2", provider), "declined")
+	assert.ErrorContains(t, charge(ctx, rdb, "payment:3", provider), "missing")
+	assert.Zero(t, charges)
+}
+
+// The client sends GET to a replica that has not seen the payment change.
+func TestChargeIgnoresAStaleReplica(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		primary, replica := w.AddNode("primary"), w.AddNode("replica")
+		primary.Set(key, "new", 0)
+		replica.Set(key, "new", 0)
+		client := w.AddClient("A", primary)
+		reader := client.Connect(replica)
+		route := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+			if cmd.Name() == "get" {
+				return reader.Process(ctx, cmd)
+			}
+			return next(ctx, cmd)
+		}
+		client.Redis().AddHook(sim.HookFunc(route))
+
+		charges := 0
+		assert.NoError(w, charge(ctx, client.Redis(), key, countCharges(&charges)))
+		assert.Equal(w, 1, charges)
+		assert.Equal(w, "paid", primary.Value(key))
 	})
-	assert.NoError(t, err)
+}
+
+func TestChargeOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		trial.Node.Set(key, "new", 0)
+		charges := 0
+		assert.NoError(trial, charge(ctx, trial.Client.Redis(), key, countCharges(&charges)))
+		assert.Equal(trial, 1, charges)
+		assert.Equal(trial, "paid", trial.Node.Value(key))
+	})
 }
 
 func TestChargeIsRecordedAfterTheCallerCancels(t *testing.T) {
