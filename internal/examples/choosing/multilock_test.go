@@ -46,7 +46,7 @@ func TestSortedOrderDoesNotDeadlock(t *testing.T) {
 }
 
 func TestSeveralLocksOrNone(t *testing.T) {
-	for _, chapter := range []string{"03", "04", "05", "06", "07"} {
+	for _, chapter := range []string{"04", "05", "06"} {
 		t.Run(chapter, func(t *testing.T) {
 			history := timeline.Run(t, func(w *sim.World) {
 				node := w.AddNode("N1")
@@ -88,21 +88,34 @@ func TestSeveralLocksOrNone(t *testing.T) {
 	}
 }
 
+// This is why the page excludes lock 07: the storage of "a" would get the fence of "b".
+func TestSeveralLocksHideAllFencesButTheLast(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		locker, err := failover.New([]redis.UniversalClient{w.AddClient("A", node).Redis()})
+		require.NoError(w, err)
+		node.Set(locker.CounterKey("b"), "100", 0)
+
+		var fence int64
+		err = doAll(ctx, locker.Do, ttl, []string{"a", "b"}, func(ctx context.Context) error {
+			fence = failover.FromContext(ctx).Fence()
+			return nil
+		})
+		require.NoError(w, err)
+		assert.EqualValues(w, 101, fence)
+		assert.Equal(w, "1", node.Value(locker.CounterKey("a")))
+	})
+}
+
 func chapterDo(t *testing.T, chapter string, nodes []redis.UniversalClient) doFunc {
 	t.Helper()
 	switch chapter {
-	case "03":
-		return saferelease.New(nodes[0]).Do
 	case "04":
 		return watchdog.New(nodes[0]).Do
 	case "05":
 		return reentrant.New(nodes[0]).Do
 	case "06":
 		locker, err := redlock.New(nodes)
-		require.NoError(t, err)
-		return locker.Do
-	case "07":
-		locker, err := failover.New(nodes)
 		require.NoError(t, err)
 		return locker.Do
 	}

@@ -14,6 +14,14 @@ const transitionSQL = `
 -- No row updated: the order has already left the state 'new'.
 UPDATE orders SET state = 'paid' WHERE id = $1 AND state = 'new';`
 
+const paymentsSQL = `
+-- Without the foreign key, a payment to a missing account would be recorded and credit nothing.
+CREATE TABLE payments (
+    request_id text PRIMARY KEY,
+    account    int NOT NULL REFERENCES accounts,
+    cents      int NOT NULL
+);`
+
 const creditSQL = `
 -- One statement, so one transaction. A duplicate request_id inserts and updates nothing.
 WITH payment AS (

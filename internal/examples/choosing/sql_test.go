@@ -17,7 +17,6 @@ CREATE TABLE items (id int PRIMARY KEY, stock int);
 CREATE TABLE offers (id int PRIMARY KEY, price int, version int);
 CREATE TABLE orders (id int PRIMARY KEY, state text);
 CREATE TABLE accounts (id int PRIMARY KEY, balance int);
-CREATE TABLE payments (request_id text UNIQUE, account int REFERENCES accounts, cents int);
 CREATE TABLE jobs (id int PRIMARY KEY, state text);
 INSERT INTO items VALUES (1, 3), (2, 3);
 INSERT INTO offers VALUES (1, 100, 12);
@@ -27,7 +26,7 @@ INSERT INTO jobs VALUES (1, 'done'), (2, 'new'), (3, 'new');`
 
 func TestSQL(t *testing.T) {
 	db := pgtest.Start(t)
-	_, err := db.Exec(fixtureSQL)
+	_, err := db.Exec(fixtureSQL + paymentsSQL)
 	require.NoError(t, err)
 
 	t.Run("conditional decrement does not oversell", func(t *testing.T) {
@@ -52,6 +51,12 @@ func TestSQL(t *testing.T) {
 		assert.Equal(t, 1, execConcurrently(t, db, creditSQL, "request:1", 1, 50))
 		assert.Equal(t, 1, execConcurrently(t, db, creditSQL, "request:2", 1, 7))
 		assert.Equal(t, 157, scanInt(t, db.QueryRow("SELECT balance FROM accounts")))
+	})
+
+	t.Run("a payment to a missing account is not recorded", func(t *testing.T) {
+		_, err := db.Exec(creditSQL, "request:3", 2, 50)
+		assert.ErrorContains(t, err, "foreign key")
+		assert.Zero(t, scanInt(t, db.QueryRow("SELECT count(*) FROM payments WHERE account = 2")))
 	})
 
 	t.Run("row lock blocks until the commit", func(t *testing.T) {
