@@ -5,6 +5,7 @@ package shared
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -13,7 +14,8 @@ import (
 )
 
 // loadOrCompute returns the value from load. On a miss (an empty string), one caller runs compute,
-// which stores the value, while the others wait for the lock.
+// which stores the value, while the others wait for the lock. If compute has no complete value, it
+// must return an empty string: any other is used, even if it comes with an error.
 func loadOrCompute(
 	ctx context.Context, locker *watchdog.Locker, name string,
 	load, compute func(context.Context) (string, error),
@@ -22,10 +24,17 @@ func loadOrCompute(
 	if value != "" || err != nil {
 		return value, err
 	}
-	err = locker.Do(ctx, name, 30*time.Second, func(ctx context.Context) (err error) {
-		value, err = load(ctx) // the previous holder may have stored it
-		if value != "" || err != nil {
+	err = locker.Do(ctx, name, 30*time.Second, func(ctx context.Context) error {
+		stored, err := load(ctx) // the previous holder may have stored it
+		if err != nil {
 			return err
+		}
+		if stored == watchdog.FromContext(ctx).Token() {
+			return fmt.Errorf("%q holds its own lock: give the locker a key prefix", name)
+		}
+		if stored != "" {
+			value = stored
+			return nil
 		}
 		value, err = compute(ctx)
 		return err
@@ -37,6 +46,10 @@ func loadOrCompute(
 }
 
 // Cached returns the value of key. On a miss, one caller runs fill and caches the result for ttl.
+//
+// The lock has the same name as the entry, so a locker on the same Redis needs a key prefix.
+// Without one, a miss returns an error, and a concurrent call can return the lock's token as the
+// value.
 func Cached(
 	ctx context.Context, rdb redis.UniversalClient, locker *watchdog.Locker,
 	key string, ttl time.Duration, fill func(context.Context) (string, error),
@@ -51,17 +64,19 @@ func Cached(
 	return loadOrCompute(ctx, locker, key, loader(rdb, key), fillAndStore)
 }
 
-// Tokens is the result of redeeming a single-use refresh token.
+// Tokens is the result of redeeming a refresh token.
 type Tokens struct {
-	Access, Refresh string
-	Lasts           time.Duration // lifetime of the access token
+	Access  string
+	Refresh string        // empty if the old refresh token stays valid
+	Lasts   time.Duration // the access token's lifetime; if 0, the token is not cached
 }
 
 // AccessToken returns the account's access token, calling refresh if it has expired. Cancelling ctx
 // does not interrupt refresh, which runs until the deadline of ctx, or for a minute if it has none.
 //
 // If refresh times out or the new tokens cannot be stored, the refresh token may be spent, and the
-// user has to log in again.
+// user has to log in again. A stale read has the same effect, so rdb must read from the primary,
+// without a client-side cache.
 func AccessToken(
 	ctx context.Context, rdb redis.UniversalClient, locker *watchdog.Locker,
 	account string, refresh func(ctx context.Context, token string) (Tokens, error),
@@ -86,18 +101,29 @@ func AccessToken(
 			return "", err
 		}
 		// The old token is spent, so store the new one even if the caller has given up.
-		ctx = context.WithoutCancel(ctx)
-		_, err = rdb.TxPipelined(ctx, func(pipe redis.Pipeliner) error {
-			pipe.Set(ctx, refreshKey, tokens.Refresh, 0)
-			pipe.Set(ctx, accessKey, tokens.Access, tokens.Lasts*9/10) // leave time to use it
-			return nil
-		})
-		if err != nil {
-			return "", err
-		}
-		return tokens.Access, nil
+		return storeTokens(context.WithoutCancel(ctx), rdb, accessKey, refreshKey, tokens)
 	}
 	return loadOrCompute(ctx, locker, account, loader(rdb, accessKey), refreshAndStore)
+}
+
+// storeTokens returns the access token, unless the refresh token cannot be stored. It uses no
+// transaction, because go-redis would not resend one after a broken connection.
+func storeTokens(
+	ctx context.Context, rdb redis.UniversalClient, accessKey, refreshKey string, tokens Tokens,
+) (string, error) {
+	if tokens.Refresh != "" {
+		if err := rdb.Set(ctx, refreshKey, tokens.Refresh, 0).Err(); err != nil {
+			return "", err
+		}
+	}
+	if tokens.Access == "" {
+		return "", errors.New("refresh returned no access token")
+	}
+	if tokens.Lasts <= 0 {
+		return tokens.Access, nil // Set would cache it forever.
+	}
+	ttl := tokens.Lasts - tokens.Lasts/10 // leave time to use it
+	return tokens.Access, rdb.Set(ctx, accessKey, tokens.Access, ttl).Err()
 }
 
 // withDeadlineOnly returns a context that ignores the cancellation of ctx, but keeps its deadline.

@@ -15,10 +15,12 @@ import (
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/testenv"
 )
 
 const (
 	priceKey   = "price:7"
+	accessKey  = "{shop}:access"
 	refreshKey = "{shop}:refresh"
 )
 
@@ -98,6 +100,36 @@ func TestCachedDiscardsPartialResult(t *testing.T) {
 	})
 }
 
+// Without a key prefix, the lock is stored in the cache entry's own key.
+func TestCachedRejectsALockOnItsOwnKey(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		rdb := w.AddClient("A", node).Redis()
+		locker := watchdog.New(rdb, watchdog.WithKeyPrefix(""))
+		fill := func(context.Context) (string, error) { return "95", nil }
+
+		price, err := Cached(ctx, rdb, locker, priceKey, time.Hour, fill)
+		assert.ErrorContains(t, err, "key prefix")
+		assert.Empty(t, price)
+		assert.Empty(t, node.Value(priceKey))
+	})
+}
+
+func TestCachedOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		fills := 0
+		price, err := cachedPrice(trial.Client, func(context.Context) (string, error) {
+			fills++
+			return "95", nil
+		})
+		assert.NoError(trial, err)
+		assert.Equal(trial, "95", price)
+		assert.Equal(trial, 1, fills)
+		assert.Equal(trial, "95", trial.Node.Value(priceKey))
+		assert.Empty(trial, trial.Node.Value("lock:"+priceKey))
+	})
+}
+
 // B changes the price and invalidates the entry during A's slow fill. Unless B holds the lock too,
 // A then caches the old price.
 func TestCachedWhileThePriceChanges(t *testing.T) {
@@ -171,6 +203,74 @@ func TestAccessToken(t *testing.T) {
 		})
 		assert.Equal(t, "refresh 2", node.Value(refreshKey))
 	})
+}
+
+func TestAccessTokenOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		trial.Node.Set(refreshKey, "refresh 1", 0)
+		rdb := trial.Client.Redis()
+		refreshes := 0
+		refresh := func(context.Context, string) (Tokens, error) {
+			refreshes++
+			return Tokens{Access: "access 2", Refresh: "refresh 2", Lasts: time.Hour}, nil
+		}
+
+		access, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", refresh)
+		assert.NoError(trial, err)
+		assert.Equal(trial, "access 2", access)
+		assert.Equal(trial, 1, refreshes)
+		assert.Equal(trial, "access 2", trial.Node.Value(accessKey))
+		assert.Equal(trial, "refresh 2", trial.Node.Value(refreshKey))
+	})
+}
+
+func TestAccessTokenAfterAnIncompleteResponse(t *testing.T) {
+	tests := []struct {
+		name        string
+		tokens      Tokens
+		wantErr     bool
+		wantRefresh string
+		wantTTL     time.Duration // of the access token; 0 if it is not cached
+	}{
+		{
+			name:        "no refresh token",
+			tokens:      Tokens{Access: "access 2", Lasts: time.Hour},
+			wantRefresh: "refresh 1",
+			wantTTL:     54 * time.Minute,
+		},
+		{
+			name:        "no lifetime",
+			tokens:      Tokens{Access: "access 2", Refresh: "refresh 2"},
+			wantRefresh: "refresh 2",
+		},
+		{
+			name:        "negative lifetime",
+			tokens:      Tokens{Access: "access 2", Refresh: "refresh 2", Lasts: -time.Second},
+			wantRefresh: "refresh 2",
+		},
+		{
+			name:        "no access token",
+			tokens:      Tokens{Refresh: "refresh 2", Lasts: time.Hour},
+			wantErr:     true,
+			wantRefresh: "refresh 2",
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			timeline.Run(t, func(w *sim.World) {
+				node := w.AddNode("Redis")
+				node.Set(refreshKey, "refresh 1", 0)
+				rdb := w.AddClient("A", node).Redis()
+				refresh := func(context.Context, string) (Tokens, error) { return tt.tokens, nil }
+
+				access, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", refresh)
+				assert.Equal(t, tt.wantErr, err != nil, "error: %v", err)
+				assert.Equal(t, tt.tokens.Access, access)
+				assert.Equal(t, tt.wantRefresh, node.Value(refreshKey))
+				assert.Equal(t, tt.wantTTL, node.TTL(accessKey))
+			})
+		})
+	}
 }
 
 // A failure to store the new tokens must be reported, because the old refresh token is spent.
