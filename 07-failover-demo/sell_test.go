@@ -10,7 +10,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	failover "example.com/redislock/07-failover-demo"
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/testenv"
 )
 
 // A pauses past its TTL in sell's Write, and B tries to buy the seat meanwhile.
@@ -51,4 +53,21 @@ func TestSellAfterARejectedWrite(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSellOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		ctx := context.Background()
+		nodes := []redis.UniversalClient{trial.Client.Redis()}
+		db := trial.Client.Connect(trial.AddNode("storage")).(*redis.Client)
+
+		// The second call is that of a buyer who has not received the first result.
+		for range 2 {
+			if err := sell(ctx, nodes, db, "A"); err != nil {
+				assert.Equal(trial, "release", trial.LostReply)
+				assert.ErrorIs(trial, err, failover.ErrLost)
+			}
+		}
+		assert.ErrorIs(trial, sell(ctx, nodes, db, "B"), errSold)
+	})
 }

@@ -13,13 +13,17 @@ import (
 	failover "example.com/redislock/07-failover-demo/production"
 )
 
-// sell sells a seat at most once. It passes the fencing token with every read and write.
+// sell sells a seat at most once, to a buyer whose ID is unique and not empty. If an error leaves
+// the outcome unknown, call it again. It passes the fencing token with every read and write.
 func sell(ctx context.Context, locker *failover.Locker, seats *failover.Guard, buyer string) error {
 	return locker.Do(ctx, "seat:12A", 30*time.Second, func(ctx context.Context) error {
 		fence := failover.FromContext(ctx).Fence()
 		soldTo, err := seats.Read(ctx, "seat:12A", fence)
 		if err != nil {
 			return err
+		}
+		if soldTo == buyer {
+			return nil // An earlier call has written it.
 		}
 		if soldTo != "" {
 			return fmt.Errorf("already sold to %s", soldTo)
