@@ -142,8 +142,6 @@ func withValidity(validity func(elapsed time.Duration) time.Duration) locktest.A
 	})
 }
 
-func separateWatchdogs() startFunc { return startWatchdog }
-
 // withWatchdogs calls newWatchdogs once for each process.
 func withWatchdogs(newWatchdogs func() startFunc) locktest.Adapter {
 	return locktest.Adapter{Renews: true, New: func(env locktest.Env) locktest.TryLock {

@@ -2,6 +2,7 @@ package spotthebug
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"time"
@@ -82,7 +83,7 @@ func handle(ctx context.Context, rdb *redis.Client, key string,
 
 // handleFixed releases the lock even if the request is cancelled.
 func handleFixed(ctx context.Context, rdb *redis.Client, key string,
-	work func(context.Context) error) error {
+	work func(context.Context) error) (err error) {
 	lock, err := acquire(ctx, rdb, key)
 	if err != nil {
 		return err
@@ -90,7 +91,7 @@ func handleFixed(ctx context.Context, rdb *redis.Client, key string,
 	defer func() {
 		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 		defer cancel()
-		_ = lock.unlock(cleanup)
+		err = errors.Join(err, lock.unlock(cleanup))
 	}()
 	return work(ctx)
 }

@@ -77,3 +77,13 @@ func TestUnlockOnTheRequestsContext(t *testing.T) {
 	assert.False(t, releases(handle), "bug")
 	assert.True(t, releases(handleFixed), "fix")
 }
+
+func TestFixedHandlerReportsAnExpiredLock(t *testing.T) {
+	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
+		err := handleFixed(ctx, a.rdb, key, func(context.Context) error {
+			w.AdvanceTo(31 * time.Second)
+			return nil
+		})
+		assert.ErrorIs(t, err, errExpired)
+	})
+}

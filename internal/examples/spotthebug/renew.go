@@ -123,8 +123,9 @@ func (d *watchdogs) stop(key string) {
 }
 
 // startWatchdog returns a function that stops only this acquisition's watchdog.
-func startWatchdog(rdb *redis.Client, key, token string) (stop context.CancelFunc) {
+func startWatchdog(rdb *redis.Client, key, token string,
+	acquireSent time.Time, lost context.CancelCauseFunc) (stop context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.Background())
-	go keepAlive(ctx, rdb, key, token)
+	go keepAliveFixed(ctx, rdb, key, token, acquireSent, lost)
 	return cancel
 }

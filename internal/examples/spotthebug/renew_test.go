@@ -121,7 +121,14 @@ func TestFixedWatchdogAllowsForSlowAcquire(t *testing.T) {
 // startFunc starts a watchdog.
 type startFunc func(rdb *redis.Client, key, token string) (stop context.CancelFunc)
 
-// sharedWatchdogs gives one process's watchdogs the signature of startWatchdog.
+// separateWatchdogs adapts startWatchdog for tests that ignore a loss.
+func separateWatchdogs() startFunc {
+	return func(rdb *redis.Client, key, token string) context.CancelFunc {
+		return startWatchdog(rdb, key, token, time.Now(), func(error) {})
+	}
+}
+
+// sharedWatchdogs adapts one process's watchdogs.
 func sharedWatchdogs() startFunc {
 	d := &watchdogs{cancels: map[string]context.CancelFunc{}}
 	return func(rdb *redis.Client, key, token string) context.CancelFunc {
@@ -148,5 +155,18 @@ func TestWatchdogsIndexedByKey(t *testing.T) {
 		return lost
 	}
 	assert.True(t, secondLosesLock(sharedWatchdogs()), "bug")
-	assert.False(t, secondLosesLock(startWatchdog), "fix")
+	assert.False(t, secondLosesLock(separateWatchdogs()), "fix")
+}
+
+func TestSeparateWatchdogReportsALoss(t *testing.T) {
+	withOneNode(t, func(w *sim.World, node *sim.Node, a, b *client) {
+		work, cancel := context.WithCancelCause(ctx)
+		defer cancel(nil)
+		sent := time.Now()
+		stop := startWatchdog(a.rdb, key, a.mustLock(), sent, cancel)
+		defer stop()
+		node.Delete(key)
+		w.AdvanceTo(11 * time.Second)
+		assert.ErrorIs(t, context.Cause(work), errLost)
+	})
 }
