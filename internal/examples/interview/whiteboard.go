@@ -80,7 +80,7 @@ return redis.call('PEXPIRE', KEYS[1], ARGV[2])`
 // withWatchdog renews the lock while work runs, and cancels the work if the lock is lost.
 func withWatchdog(ctx context.Context, rdb redis.UniversalClient, key, token string,
 	sent time.Time, work func(context.Context) error) error {
-	const validFor = ttl - time.Second // a margin for clock drift
+	const validFor = ttl - ttl/100 // a margin for clock drift
 	if time.Since(sent) >= validFor {
 		return errLost // The reply to SET came too late.
 	}

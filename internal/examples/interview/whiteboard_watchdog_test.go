@@ -38,7 +38,7 @@ func TestWhiteboardStopsBeforeTheKeyExpires(t *testing.T) {
 			n.Hang()
 			w.AdvanceTo(sent + ttl - time.Millisecond)
 			require.Positive(t, n.TTL(key))
-			assert.Equal(t, sent+29*time.Second, j.left, command)
+			assert.Equal(t, sent+29700*time.Millisecond, j.left, "%s: a margin of 1%%", command)
 			assert.ErrorIs(t, j.cause, errLost)
 		})
 	}
@@ -110,7 +110,7 @@ func TestWhiteboardLosesTheLockAfterTwoFailedRenewals(t *testing.T) {
 		n.FailCommands("ERR unavailable")
 		w.AdvanceTo(w.Now() + 11*time.Second)
 		n.Recover()
-		w.AdvanceTo(29500 * time.Millisecond)
+		w.AdvanceTo(29800 * time.Millisecond)
 		assert.Zero(t, n.TTL(key), "the release succeeds")
 		assert.ErrorIs(t, j.err, errLost)
 	})
