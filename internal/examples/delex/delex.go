@@ -18,7 +18,7 @@ func release(ctx context.Context, rdb redis.UniversalClient, key, token string) 
 	case err != nil:
 		return fmt.Errorf("unlock, outcome unknown: %w", err)
 	case deleted == 0:
-		return errNotHeld // expired or held by another client: DELEX does not say which
+		return errNotHeld // expired, held by another client, or deleted before a lost reply
 	}
 	return nil
 }

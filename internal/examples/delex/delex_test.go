@@ -69,17 +69,15 @@ func TestDelexCannotDistinguishExpiredFromStolen(t *testing.T) {
 }
 
 // After a lost reply, go-redis retries and finds no key, so a successful release reports a loss.
-func TestRetriedDelexReportsALoss(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		n := w.AddNode("Redis")
-		a, b := w.AddClient("A", n), w.AddClient("B", n)
-		require.True(t, tryLock(a))
-		w.AdvanceTo(time.Second)
-		a.LoseReply(resp.Releases, 1)
-		var err error
-		a.Do(func() { err = release(ctx, a.Redis(), key, "A") })
-		w.AdvanceTo(2 * time.Second)
-		require.ErrorIs(t, err, errNotHeld)
-		require.True(t, tryLock(b), "the first attempt released the lock")
+func TestDelexOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		trial.Node.Set(key, "A", 30*time.Second)
+		err := release(ctx, trial.Client.Redis(), key, "A")
+		require.Empty(trial, trial.Node.Value(key))
+		if trial.LostReply != "" {
+			require.ErrorIs(trial, err, errNotHeld)
+			return
+		}
+		require.NoError(trial, err)
 	})
 }

@@ -1,11 +1,15 @@
 package interview
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/testenv"
 )
 
 const channel = "released:order:1"
@@ -63,15 +67,20 @@ func TestHoldCountPublishesOnlyTheLastRelease(t *testing.T) {
 	}
 }
 
-// The reply to A's inner release is lost, and the retry releases the outer hold too.
+// A acquires twice and releases once, which should leave one hold.
 func TestHoldCountIsNotIdempotent(t *testing.T) {
-	_, rdb := connect(t)
-	requireAcquired(t, rdb, "A")
-	requireAcquired(t, rdb, "A")
+	holdsAfterLostReply := map[string]string{"": "1", "acquire": "2", "release": ""}
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		ctx, rdb, keys := context.Background(), trial.Client.Redis(), []string{key}
+		for range 2 {
+			err := rdb.Eval(ctx, acquireCountScript, keys, "A", ttl.Milliseconds()).Err()
+			require.ErrorIs(trial, err, redis.Nil)
+		}
+		require.NoError(trial, rdb.Eval(ctx, releaseCountScript, keys, "A", channel).Err())
 
-	releaseHold(t, rdb, "A")
-	releaseHold(t, rdb, "A") // the retry
-	requireAcquired(t, rdb, "B")
+		holds := trial.AddClient("B", trial.Node).Redis().HGet(ctx, key, "A").Val()
+		assert.Equal(trial, holdsAfterLostReply[trial.LostReply], holds)
+	})
 }
 
 func acquireHold(t *testing.T, rdb *redis.Client, owner string) *redis.Cmd {

@@ -7,14 +7,9 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// begin reports whether pod is the first to start a run, such as "report:2026-12-18". Unlike a
-// lock, the key outlives the run, so a pod that starts late does not repeat it.
-func begin(ctx context.Context, rdb redis.UniversalClient, run, pod string) (bool, error) {
-	return rdb.SetNX(ctx, run, pod, 48*time.Hour).Result()
-}
-
 // reserve holds a seat for ten minutes. The value is the buyer's ID rather than a random token, so
-// any server can complete the order, even after a restart.
+// any server can complete the order, even after a restart. After a lost reply, it returns false
+// although buyer has the seat.
 func reserve(ctx context.Context, rdb redis.UniversalClient, seat, buyer string) (bool, error) {
 	return rdb.SetNX(ctx, seat, buyer, 10*time.Minute).Result()
 }

@@ -13,6 +13,7 @@ import (
 	saferelease "example.com/redislock/03-safe-release/production"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/testenv"
 )
 
 // Three pods with skewed clocks start the same job at 0, 100 and 200 ms. A lock prevents
@@ -25,7 +26,7 @@ func TestNightlyJob(t *testing.T) {
 		}
 	}
 	recorded := func(ctx context.Context, rdb redis.UniversalClient, pod string, job func()) {
-		if first, err := begin(ctx, rdb, "report:2026-12-18", pod); first && err == nil {
+		if rdb.SetNX(ctx, "report:2026-12-18", pod, 48*time.Hour).Val() {
 			job()
 		}
 	}
@@ -83,4 +84,19 @@ func TestSeatIsReservedAndNotLocked(t *testing.T) {
 	require.True(t, try(sell, "B"))
 	server.FastForward(24 * time.Hour)
 	require.False(t, try(reserve, "A"), "a sale does not expire")
+}
+
+func TestReservationOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		ctx, rdb := context.Background(), trial.Client.Redis()
+		reserved, err := reserve(ctx, rdb, "seat:12A", "A")
+		assert.NoError(trial, err)
+		assert.Equal(trial, trial.LostReply != "SET", reserved, "false after a lost reply")
+
+		sold, err := sell(ctx, rdb, "seat:12A", "A")
+		assert.NoError(trial, err)
+		assert.True(trial, sold)
+		assert.Equal(trial, "A", trial.Node.Value("seat:12A"))
+		assert.Equal(trial, sim.Forever, trial.Node.TTL("seat:12A"))
+	})
 }

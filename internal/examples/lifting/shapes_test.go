@@ -19,6 +19,7 @@ import (
 	lock "example.com/redislock/04-watchdog"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/testenv"
 )
 
 type workFunc = func(context.Context) error
@@ -235,6 +236,16 @@ func TestMarkerSuitsAnHourlyTimer(t *testing.T) {
 			first, err = oncePerHour(context.Background(), rdb)
 			require.NoError(w, err)
 			require.False(w, first, "hour %d", hour)
+		}
+	})
+}
+
+func TestMarkerOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		for _, want := range []bool{true, false} {
+			first, err := oncePerHour(context.Background(), trial.Client.Redis().(*redis.Client))
+			assert.NoError(trial, err)
+			assert.Equal(trial, want, first)
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package migrating
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	lock "example.com/redislock/07-failover-demo/production"
+	"example.com/redislock/internal/testenv"
 )
 
 const lockName = "order:1"
@@ -113,4 +115,25 @@ func TestCarryOverCanBeRepeatedAfterAFailure(t *testing.T) {
 	for _, server := range f.servers {
 		server.CheckGet(t, key, "43")
 	}
+}
+
+func TestCarryOverOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		from, err := lock.New([]redis.UniversalClient{trial.Client.Redis()})
+		require.NoError(trial, err)
+		trial.Node.Set(from.CounterKey(lockName), "41", 0)
+		newNode := trial.AddNode("new Redis")
+		nodes := []redis.UniversalClient{trial.Client.Connect(newNode)}
+		to, err := lock.New(nodes)
+		require.NoError(trial, err)
+
+		err = carryOver(context.Background(), nodes, from, to, lockName)
+		if trial.LostReply == "release" {
+			require.ErrorIs(trial, err, lock.ErrReleaseUnconfirmed)
+			err = carryOver(context.Background(), nodes, from, to, lockName)
+		}
+		require.NoError(trial, err)
+		lastFence := trial.Node.Value(from.CounterKey(lockName))
+		require.Equal(trial, lastFence, newNode.Value(to.CounterKey(lockName)))
+	})
 }
