@@ -47,7 +47,8 @@ func updatedOneRow(result sql.Result, err error) (bool, error) {
 	return rows == 1, err
 }
 
-// ErrTooLate means that the reservation expired before the payment was authorized.
+// ErrTooLate means that the payment was authorized after the reservation had expired, or after
+// another payment had bought the seat.
 var ErrTooLate = errors.New("the seat is no longer reserved for this buyer")
 
 // Bank charges in two phases. An authorization that is never captured lapses after a few days.
@@ -59,6 +60,9 @@ type Bank interface {
 
 // Pay charges buyer for a reserved seat. On ErrTooLate it voids the authorization. After any other
 // error the seat may be sold but unpaid, so a reconciliation job must retry the capture.
+//
+// After a double click, the second call returns ErrTooLate although the first has sold the seat to
+// this buyer. Read the seat's row before you report a failure.
 func Pay(ctx context.Context, db *sql.DB, bank Bank, seat, buyer string) error {
 	payment, err := bank.Authorize(ctx, buyer) // may take minutes; no lock is held
 	if err != nil {

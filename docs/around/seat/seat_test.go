@@ -30,6 +30,7 @@ func expireReservation(t *testing.T, db *sql.DB) {
 
 // fakeBank approves every payment.
 type fakeBank struct {
+	prefix          string // of its payments' IDs
 	duringAuthorize func()
 	captured        []string
 	cancelled       []string
@@ -39,7 +40,7 @@ func (b *fakeBank) Authorize(_ context.Context, buyer string) (string, error) {
 	if b.duringAuthorize != nil {
 		b.duringAuthorize()
 	}
-	return "payment of " + buyer, nil
+	return b.prefix + "payment of " + buyer, nil
 }
 
 func (b *fakeBank) Capture(_ context.Context, payment string) error {
@@ -92,6 +93,17 @@ func TestSeat(t *testing.T) {
 		b.duringAuthorize = nil
 		require.NoError(t, Pay(t.Context(), db, b, "12A", "Bob"))
 		require.Equal(t, []string{"payment of Bob"}, b.captured)
+	})
+
+	t.Run("second payment of a double click is voided", func(t *testing.T) {
+		reset(t)
+		require.True(t, reserve(t, "Ann"))
+		b := new(fakeBank)
+		require.NoError(t, Pay(t.Context(), db, b, "12A", "Ann"))
+		b.prefix = "second "
+		require.ErrorIs(t, Pay(t.Context(), db, b, "12A", "Ann"), ErrTooLate)
+		require.Equal(t, []string{"payment of Ann"}, b.captured)
+		require.Equal(t, []string{"second payment of Ann"}, b.cancelled)
 	})
 
 	t.Run("reservation expires without a competing buyer", func(t *testing.T) {

@@ -60,7 +60,8 @@ func logged(work func(context.Context) error) func(context.Context) error {
 
 // ship creates an order's parcel unless it exists. The caller must hold the order's lock.
 func ship(ctx context.Context, db *sql.DB) error {
-	tx, err := db.BeginTx(ctx, nil) // losing the lock cancels ctx, which rolls back
+	// Losing the lock cancels ctx, which rolls back unless the commit has begun.
+	tx, err := db.BeginTx(ctx, nil)
 	if err != nil {
 		return err
 	}
