@@ -10,13 +10,13 @@ import (
 var errSoldOut = errors.New("sold out")
 
 // sellOptimistically takes one item for an order, and retries if the stock changes between the read
-// and the write. After any error but errSoldOut, call it again to learn the outcome. In a cluster,
-// item needs a hash tag.
+// and the write. An error other than errSoldOut leaves the outcome unknown, but it is safe to retry
+// with the same order. In a cluster, item needs a hash tag.
 func sellOptimistically(ctx context.Context, rdb redis.UniversalClient, item, order string) error {
 	orders := item + ":orders"
 	attempt := func(tx *redis.Tx) error {
 		stock, err := tx.Get(ctx, item).Int()
-		if err != nil {
+		if err != nil && !errors.Is(err, redis.Nil) { // A missing key is a stock of 0.
 			return err
 		}
 		alreadySold, err := tx.SIsMember(ctx, orders, order).Result()

@@ -71,6 +71,14 @@ func TestOptimisticLockingSellsOncePerOrder(t *testing.T) {
 	}
 }
 
+// Any other error would tell the caller to retry, which can never succeed.
+func TestOptimisticLockingTreatsMissingStockAsSoldOut(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		rdb := w.AddClient("A", w.AddNode("Redis")).Redis()
+		assert.ErrorIs(w, sellOptimistically(ctx, rdb, key, "order:1"), errSoldOut)
+	})
+}
+
 func TestOptimisticLockingOnABrokenConnection(t *testing.T) {
 	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
 		trial.Node.Set(key, "5", 0)
