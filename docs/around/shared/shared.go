@@ -14,8 +14,8 @@ import (
 )
 
 // loadOrCompute returns the value from load. On a miss (an empty string), one caller runs compute,
-// which stores the value, while the others wait for the lock. If compute has no complete value, it
-// must return an empty string: any other is used, even if it comes with an error.
+// which stores the value, while the others wait for the lock. A value from compute is used even if
+// it comes with an error, so compute must never return a partial one.
 func loadOrCompute(
 	ctx context.Context, locker *watchdog.Locker, name string,
 	load, compute func(context.Context) (string, error),
@@ -30,7 +30,7 @@ func loadOrCompute(
 			return err
 		}
 		if stored == watchdog.FromContext(ctx).Token() {
-			return fmt.Errorf("%q holds its own lock: give the locker a key prefix", name)
+			return fmt.Errorf("the lock %q has no key prefix, so it shares the value's key", name)
 		}
 		if stored != "" {
 			value = stored
@@ -75,13 +75,13 @@ type Tokens struct {
 // does not interrupt refresh, which runs until the deadline of ctx, or for a minute if it has none.
 //
 // If refresh times out or the new tokens cannot be stored, the refresh token may be spent, and the
-// user has to log in again. A stale read has the same effect, so rdb must read from the primary,
-// without a client-side cache.
+// user has to log in again. So leave go-redis's retries enabled in rdb. It must also read from the
+// primary, without a client-side cache, because a stale read returns a spent token.
 func AccessToken(
 	ctx context.Context, rdb redis.UniversalClient, locker *watchdog.Locker,
 	account string, refresh func(ctx context.Context, token string) (Tokens, error),
 ) (string, error) {
-	// The hash tag puts both keys in one cluster slot.
+	// In a cluster, the hash tag keeps an account's tokens on one node.
 	accessKey := "{" + account + "}:access"
 	refreshKey := "{" + account + "}:refresh"
 
@@ -106,8 +106,8 @@ func AccessToken(
 	return loadOrCompute(ctx, locker, account, loader(rdb, accessKey), refreshAndStore)
 }
 
-// storeTokens returns the access token, unless the refresh token cannot be stored. It uses no
-// transaction, because go-redis would not resend one after a broken connection.
+// storeTokens stores the refresh token, then caches and returns the access token. It uses no
+// transaction, because go-redis does not resend one that gets no reply.
 func storeTokens(
 	ctx context.Context, rdb redis.UniversalClient, accessKey, refreshKey string, tokens Tokens,
 ) (string, error) {
