@@ -8,7 +8,7 @@ import (
 
 type workFunc = func(context.Context) error
 
-// doFunc is the Do method of production lock 04, 05 or 06.
+// doFunc is the Do method of production lock 04, 05 or 06, or of the fair lock.
 type doFunc func(ctx context.Context, key string, ttl time.Duration, work workFunc) error
 
 // doAll runs work while holding all keys. It nests one Do per key, so it acquires in sorted order

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	saferelease "example.com/redislock/03-safe-release/production"
+	"example.com/redislock/04-watchdog/fair"
 	watchdog "example.com/redislock/04-watchdog/production"
 	reentrant "example.com/redislock/05-reentrant/production"
 	redlock "example.com/redislock/06-redlock/production"
@@ -46,7 +47,7 @@ func TestSortedOrderDoesNotDeadlock(t *testing.T) {
 }
 
 func TestSeveralLocksOrNone(t *testing.T) {
-	for _, chapter := range []string{"04", "05", "06"} {
+	for _, chapter := range []string{"04", "fair", "05", "06"} {
 		t.Run(chapter, func(t *testing.T) {
 			history := timeline.Run(t, func(w *sim.World) {
 				node := w.AddNode("N1")
@@ -112,6 +113,8 @@ func chapterDo(t *testing.T, chapter string, nodes []redis.UniversalClient) doFu
 	switch chapter {
 	case "04":
 		return watchdog.New(nodes[0]).Do
+	case "fair":
+		return fair.New(nodes[0]).Do
 	case "05":
 		return reentrant.New(nodes[0]).Do
 	case "06":
