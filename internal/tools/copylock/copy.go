@@ -55,10 +55,7 @@ func Copy(r *repo.Repo, opts Options, out io.Writer) error {
 		return err
 	}
 	p.keyWarning = prefixWarning(p, prefix, copyRemedy)
-	if (len(p.existing) > 0 || len(p.conflicts) > 0) && !opts.Force {
-		return p.needsForceError()
-	}
-	return execute(p, out)
+	return execute(p, opts, out)
 }
 
 func chapterDir(r *repo.Repo, lock string) (string, error) {

@@ -82,22 +82,6 @@ require github.com/stretchr/testify v1.8.4
 	assert.NotContains(t, out, "Redis Cloud")
 }
 
-func TestCopyLeavesTheUsersPackageAloneWithoutForce(t *testing.T) {
-	const own = "package lock\n\nfunc TryLock() {}\n"
-	for name, want := range map[string]string{
-		"lock.go":  "You wrote or edited:\n  lock.go\n",
-		"mutex.go": "mutex.go and lock.go both declare lock.TryLock",
-	} {
-		f := newRealFixture(t)
-		f.write(name, own)
-		_, err := f.copy(Options{})
-		assert.ErrorContains(t, err, want)
-		assert.Equal(t, own, f.read(name))
-		assert.NoFileExists(t, f.path(licenseFile))
-		assert.Equal(t, "module example.com/shop\n", f.read(goModFile))
-	}
-}
-
 func TestCopyRejectsInvalidOptions(t *testing.T) {
 	f := newRealFixture(t)
 	for want, opts := range map[string]Options{

@@ -18,7 +18,7 @@ type Options struct {
 	Package   string  // PKG: defaults to the package already in Dest, or else to the chapter's
 	With      string  // WITH: "monitor" or empty
 	KeyPrefix *string // KEY_PREFIX: nil if unset, because an empty prefix is valid
-	Force     bool    // FORCE=1: allow existing files to be replaced
+	Force     bool    // FORCE=1: replace existing files, and copy despite conflicts
 }
 
 func rejectFlawed(ch repo.Chapter) error {
@@ -29,7 +29,10 @@ func rejectFlawed(ch repo.Chapter) error {
 }
 
 // execute carries out a plan, updates go.mod, and prints what changed and what to do next.
-func execute(p *plan, out io.Writer) error {
+func execute(p *plan, opts Options, out io.Writer) error {
+	if (len(p.existing) > 0 || len(p.conflicts) > 0) && !opts.Force {
+		return p.needsForceError()
+	}
 	defer fmt.Fprint(out, p.keyWarning) // last, where it is seen, and even after a failure
 	if err := p.apply(); err != nil {
 		return err

@@ -42,10 +42,7 @@ func Lift(r *repo.Repo, opts Options, out io.Writer) error {
 	if opts.KeyPrefix != nil {
 		p.keyWarning += fmt.Sprintf(ignoredPrefixWarning, *opts.KeyPrefix)
 	}
-	if len(p.existing) > 0 && !opts.Force {
-		return p.needsForceError()
-	}
-	return execute(p, out)
+	return execute(p, opts, out)
 }
 
 func productionDir(r *repo.Repo, lock string) (string, error) {

@@ -12,19 +12,24 @@ import (
 func fileList(names []string) string { return term.Wrap(strings.Join(names, ", "), "  ") }
 
 func (p *plan) needsForceError() error {
-	existing := "These files already exist in " + p.dest.path(".") + ":\n" + fileList(p.existing)
-	message := "Nothing was changed. "
-	switch {
-	case len(p.existing) == 0:
-		message += "Choose another DEST, or add FORCE=1 to copy the lock anyway.\n"
-	case len(p.toBackUp) == 0:
-		message += existing + "All are unmodified copies. Add FORCE=1 to replace them.\n"
-	default:
-		message += existing + "You wrote or edited:\n" + fileList(p.toBackUp) +
-			"Add FORCE=1 to replace them. Yours will be saved in " + p.backupDir + ".\n"
+	message := "Nothing was changed.\n"
+	if len(p.existing) > 0 {
+		message += "These files already exist in " + p.dest.path(".") + ":\n" + fileList(p.existing)
 	}
-	message += conflictList(p.conflicts) + p.keyWarning
-	return errors.New(strings.TrimSuffix(message, "\n"))
+	if len(p.toBackUp) > 0 {
+		message += "You wrote or edited:\n" + fileList(p.toBackUp)
+	}
+	message += conflictList(p.conflicts) + "\n"
+	switch {
+	case len(p.toBackUp) > 0:
+		message += "To keep your files in place, choose another DEST.\n" +
+			"To replace them, add FORCE=1. They will be saved in " + p.backupDir + ".\n"
+	case len(p.conflicts) > 0:
+		message += "Choose another DEST, or add FORCE=1 to copy the lock anyway.\n"
+	default:
+		message += "All are unmodified copies. Add FORCE=1 to replace them.\n"
+	}
+	return errors.New(strings.TrimSuffix(message+p.keyWarning, "\n"))
 }
 
 func printChanges(out io.Writer, p *plan) {

@@ -17,9 +17,37 @@ func TestNothingIsWrittenWithoutForce(t *testing.T) {
 		f := newFixture(t)
 		f.write(name, "mine")
 		_, err := f.lift(Options{With: "monitor"})
-		assert.ErrorContains(t, err, "You wrote or edited:\n  "+name+"\nAdd FORCE=1")
+		assert.ErrorContains(t, err, "You wrote or edited:\n  "+name+"\n")
 		assert.Equal(t, "mine", f.read(name))
 		assert.NoFileExists(t, f.path("lock.go"))
+	}
+}
+
+// commands are the fixture's make copy and make lift.
+var commands = map[string]func(*fixture, Options) (string, error){
+	"copy": (*fixture).copy,
+	"lift": (*fixture).lift,
+}
+
+func TestUsersPackageIsLeftAloneWithoutForce(t *testing.T) {
+	const own = "package lock\n\nfunc TryLock() {}\n\nfunc New() {}\n"
+	for command, run := range commands {
+		for name, want := range map[string]string{
+			"lock.go":  "You wrote or edited:\n  lock.go\n",
+			"mutex.go": "both declare lock.",
+		} {
+			t.Run(command+"/"+name, func(t *testing.T) {
+				f := newRealFixture(t)
+				f.write(name, own)
+				_, err := run(f, Options{})
+				require.ErrorContains(t, err, want)
+				beforeForce, _, _ := strings.Cut(err.Error(), "FORCE=1")
+				assert.Contains(t, beforeForce, "another DEST")
+				assert.Equal(t, own, f.read(name))
+				assert.NoFileExists(t, f.path(licenseFile))
+				assert.Equal(t, "module example.com/shop\n", f.read(goModFile))
+			})
+		}
 	}
 }
 
@@ -92,7 +120,7 @@ func TestConflictsWithOwnFilesAreReported(t *testing.T) {
 	f.write("a.go", "package lock\n\ntype Option string\n")
 	f.write("b.go", "package other\n")
 	f.write("tool.go", "//go:build ignore\n\npackage main\n")
-	out := f.mustLift(Options{})
+	out := f.mustLift(Options{Force: true})
 	assert.Contains(t, out, "a.go and options.go both declare lock.Option")
 	assert.Contains(t, out, "b.go is in package other, not lock")
 	assert.NotContains(t, out, "tool.go")
