@@ -5,7 +5,6 @@ set -euo pipefail
 
 # make copy and make lift upgrade these to the oldest versions that they accept.
 outdated=(
-  'github.com/redis/go-redis/v9 v9.0.5'
   'github.com/alicebob/miniredis/v2 v2.14.1'
   'github.com/stretchr/testify v1.3.0'
 )
@@ -58,7 +57,7 @@ test_copies() (
 )
 
 test_copies_in_outdated_module() (
-  module=$(new_module 1.22 "${outdated[@]}")
+  module=$(new_module 1.22 'github.com/redis/go-redis/v9 v9.0.5' "${outdated[@]}")
   go mod download -C "$module" all
   go mod vendor -C "$module"
   copy_each_lock "$module"
@@ -107,18 +106,18 @@ check_copy() {
 }
 
 test_lifted_locks() {
-  local dir
+  local dir oldest=("github.com/redis/go-redis/v9 $oldest_go_redis" "${outdated[@]}")
   trap stop_redis_servers EXIT
   start_redis_servers 3
   test_lifted_lock 03 '' 'github.com/redis/go-redis/v9 v9.22.0' # brings in testify v1.3.0
-  test_lifted_lock fair ''
+  test_lifted_lock fair '' 'github.com/redis/go-redis/v9 v9.0.5' # is upgraded
   for dir in 0[4-9]-*; do
     test_lifted_lock "${dir%%-*}" monitor
   done
   for dir in 0[3-9]-* fair; do
-    test_lifted_lock "${dir%%-*}" '' "${outdated[@]}"
+    test_lifted_lock "${dir%%-*}" '' "${oldest[@]}"
   done
-  test_lifted_lock 04 monitor "${outdated[@]}" 'github.com/prometheus/client_golang v1.0.0'
+  test_lifted_lock 04 monitor "${oldest[@]}" 'github.com/prometheus/client_golang v1.0.0'
 }
 
 # test_lifted_lock CHAPTER WITH [REQUIREMENT...] lifts a lock into a module, tidies it and tests it.

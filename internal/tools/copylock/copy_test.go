@@ -76,7 +76,7 @@ require github.com/stretchr/testify v1.8.4
 	out := f.mustCopy(Options{})
 	assert.Contains(t, out, `Changed your go.mod:
   upgraded github.com/redis/go-redis/v9 v9.5.1 => v9.7.3
-  raised the go line to 1.24
+  raised the go line to 1.24, which affects the whole module: run all its tests
 
 `)
 	assert.NotContains(t, out, "Redis Cloud")

@@ -38,6 +38,7 @@ func execute(p *plan, opts Options, out io.Writer) error {
 		return err
 	}
 	printChanges(out, p)
+	fmt.Fprint(out, oldClientWarning(p.dest.goMod)) // before updateGoMod adds v9
 	changes, err := updateGoMod(p.dest, p.bundle.dependencies)
 	if err != nil {
 		return fmt.Errorf("the lock was copied, but go.mod was not updated: %w. "+

@@ -113,7 +113,6 @@ func TestInvalidOptions(t *testing.T) {
 		"make lift CH=04 DEST=":          {Lock: "03"},
 		`no chapter "9"`:                 {Lock: "9", Dest: f.dest},
 		"lock 02 is deliberately flawed": {Lock: "02", Dest: f.dest},
-		"mod init x":                     {Lock: "03", Dest: filepath.Join(t.TempDir(), "x", "lock")},
 		"inside this repository":         {Lock: "03", Dest: f.repo.Path("~/shop/lock")},
 		"could not be imported":          {Lock: "03", Dest: f.path("my lock")},
 		"not a valid package name":       {Lock: "03", Dest: f.dest, Package: "my-lock"},
@@ -123,6 +122,16 @@ func TestInvalidOptions(t *testing.T) {
 	} {
 		assert.ErrorContains(t, Lift(f.repo, opts, io.Discard), want)
 	}
+	assert.NoDirExists(t, f.dest)
+}
+
+func TestDestinationBesideTheModule(t *testing.T) {
+	f := newFixture(t)
+	root := repotest.Dir(t, gosource.Files{"backend/go.mod": "module shop\n"})
+	f.dest = filepath.Join(root, "internal", "lock")
+	_, err := f.lift(Options{})
+	require.ErrorContains(t, err, "is in no Go module")
+	assert.NotContains(t, err.Error(), "mod init internal")
 	assert.NoDirExists(t, f.dest)
 }
 

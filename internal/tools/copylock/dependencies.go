@@ -3,45 +3,49 @@ package copylock
 import (
 	"fmt"
 	"regexp"
+	"strings"
 
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/semver"
 )
 
 const (
-	goRedisPath   = "github.com/redis/go-redis/v9"
-	miniredisPath = "github.com/alicebob/miniredis/v2"
-	testifyPath   = "github.com/stretchr/testify"
+	goRedisPath    = "github.com/redis/go-redis/v9"
+	miniredisPath  = "github.com/alicebob/miniredis/v2"
+	testifyPath    = "github.com/stretchr/testify"
+	prometheusPath = "github.com/prometheus/client_golang"
 )
 
-// dependency is a module that copied code imports. `.ci/run lift` tests both versions.
+// dependency is a module that copied code imports. `.ci/run lift` tests each version.
 type dependency struct {
 	path    string
-	minimum string // an older requirement is upgraded to this
-	initial string // a missing requirement is added with this
+	minimum string
+	upgrade string // replaces a requirement below the minimum
+	initial string // is added if there is no requirement
 	note    string
 }
 
 func lockGoDependencies(goMod *modfile.File) []dependency {
 	return []dependency{
-		{goRedisPath, "v9.7.3", initialGoRedis(goMod), ""},
-		{miniredisPath, "v2.17.0", "v2.38.0", " (tests only)"},
-		{testifyPath, "v1.8.0", "v1.11.1", " (tests only)"},
+		{goRedisPath, "v9.7.3", "v9.7.3", newestGoRedis(goMod), ""},
+		{miniredisPath, "v2.17.0", "v2.17.0", "v2.38.0", " (tests only)"},
+		{testifyPath, "v1.8.0", "v1.8.0", "v1.11.1", " (tests only)"},
 	}
 }
 
 func productionDependencies(goMod *modfile.File) []dependency {
 	return []dependency{
-		{goRedisPath, "v9.19.0", initialGoRedis(goMod), ""},
-		{miniredisPath, "v2.30.0", "v2.38.0", " (tests only)"},
-		{testifyPath, "v1.7.1", "v1.11.1", " (tests only)"},
+		// v9.19 has the most known faults, so an upgrade skips it.
+		{goRedisPath, "v9.19.0", newestGoRedis(goMod), newestGoRedis(goMod), ""},
+		{miniredisPath, "v2.30.0", "v2.30.0", "v2.38.0", " (tests only)"},
+		{testifyPath, "v1.7.1", "v1.7.1", "v1.11.1", " (tests only)"},
 	}
 }
 
-var prometheus = dependency{"github.com/prometheus/client_golang", "v1.20.0", "v1.23.2", ""}
+var prometheus = dependency{prometheusPath, "v1.20.0", "v1.20.0", "v1.23.2", ""}
 
-// initialGoRedis returns the newest tested go-redis that the module's Go can build.
-func initialGoRedis(goMod *modfile.File) string {
+// newestGoRedis returns the newest tested go-redis that the module's Go can build.
+func newestGoRedis(goMod *modfile.File) string {
 	if goLineAtLeast(goMod, "1.26") {
 		return "v9.24.1"
 	}
@@ -81,4 +85,17 @@ func goRedisWarning(dest destination) (warning string) {
 		warning += overrideWarning
 	}
 	return warning
+}
+
+// oldClientWarning returns "" unless the module uses only an earlier major version of go-redis.
+func oldClientWarning(goMod *modfile.File) string {
+	if v9, ok := requirements(goMod)[goRedisPath]; ok && !v9.Indirect {
+		return ""
+	}
+	for _, r := range goMod.Require {
+		if strings.HasPrefix(r.Mod.Path+"/", "github.com/go-redis/redis/") {
+			return "\nThe lock needs a go-redis v9 client, not one from " + r.Mod.Path + ".\n"
+		}
+	}
+	return ""
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // goModFile is the fixture's go.mod, relative to the copy.
@@ -53,7 +54,7 @@ go 1.24
 
 require (
 	github.com/alicebob/miniredis/v2 v2.38.0
-	github.com/redis/go-redis/v9 v9.19.0
+	github.com/redis/go-redis/v9 v9.22.0
 	github.com/stretchr/testify v1.8.4
 )
 
@@ -64,7 +65,47 @@ require (
 
 replace golang.org/x/sys => ../sys
 `, f.read(goModFile))
-	assert.Contains(t, out, "  upgraded github.com/redis/go-redis/v9 v9.5.1 => v9.19.0\n")
+	assert.Contains(t, out, "  upgraded github.com/redis/go-redis/v9 v9.5.1 => v9.22.0\n")
+}
+
+func TestGoRedisIsUpgradedOnlyBelowTheMinimum(t *testing.T) {
+	for _, tc := range []struct{ command, goLine, before, after string }{
+		{"lift", "1.24", "v9.14.1", "v9.22.0"},
+		{"lift", "1.26", "v9.14.1", "v9.24.1"},
+		{"lift", "1.26", "v9.19.0", "v9.19.0"},
+		{"copy", "1.26", "v9.14.1", "v9.14.1"},
+		{"copy", "1.26", "v9.5.1", "v9.7.3"},
+	} {
+		f := newRealFixture(t)
+		f.write(goModFile, "module shop\ngo "+tc.goLine+"\nrequire "+goRedisPath+" "+tc.before)
+		_, err := commands[tc.command](f, Options{})
+		require.NoError(t, err)
+		assert.Contains(t, f.read(goModFile), goRedisPath+" "+tc.after, tc)
+	}
+}
+
+func TestClientThatDoesNotFitIsReported(t *testing.T) {
+	const (
+		v6   = "require github.com/go-redis/redis v6.15.9+incompatible\n"
+		v8   = "require github.com/go-redis/redis/v8 v8.11.5\n"
+		v9   = "require github.com/redis/go-redis/v9 v9.22.0"
+		mock = "require github.com/go-redis/redismock/v9 v9.2.0\n"
+	)
+	for requirements, want := range map[string]bool{
+		v6:                       true,
+		v8:                       true,
+		v8 + v9 + " // indirect": true,
+		v8 + v9:                  false,
+		mock:                     false,
+	} {
+		for _, run := range commands {
+			f := newRealFixture(t)
+			f.write(goModFile, "module shop\n"+requirements)
+			out, err := run(f, Options{})
+			require.NoError(t, err)
+			assert.Equal(t, want, strings.Contains(out, "needs a go-redis v9 client"), requirements)
+		}
+	}
 }
 
 func TestSufficientGoModIsUntouched(t *testing.T) {
@@ -110,14 +151,15 @@ func TestGoLineDecidesTheGoRedisToAdd(t *testing.T) {
 		out := f.mustLift(Options{})
 		assert.Contains(t, f.read(goModFile), "\ngo "+tc.after+"\n")
 		assert.Contains(t, f.read(goModFile), "go-redis/v9 "+tc.goRedis)
-		reported := strings.Contains(out, "raised the go line to "+tc.after+"\n")
+		reported := strings.Contains(out, tc.after+", which affects the whole module")
 		assert.Equal(t, tc.before != tc.after, reported, out)
+		assert.Contains(t, out, "\n  go vet ./...\n")
 	}
 }
 
 func TestGoRedisThatMixesUpRepliesIsReported(t *testing.T) {
 	for version, affected := range map[string]bool{
-		"v9.5.1":  true, // It is upgraded to v9.19.0.
+		"v9.5.1":  true, // It is upgraded to v9.22.0.
 		"v9.23.0": true,
 		"v9.24.0": false,
 	} {

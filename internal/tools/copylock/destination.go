@@ -3,7 +3,6 @@ package copylock
 import (
 	"fmt"
 	"go/build"
-	"go/token"
 	"os"
 	"path"
 	"path/filepath"
@@ -30,7 +29,8 @@ func openDestination(r *repo.Repo, dir string) (destination, error) {
 	}
 	root, err := repo.ModuleRoot(absolute)
 	if err != nil {
-		return destination{}, noModuleError(dir)
+		return destination{}, fmt.Errorf("%s is in no Go module.\n"+
+			`Choose a DEST below your go.mod, or first create a module with "go mod init"`, dir)
 	}
 	if sameFile(root, r.Root) {
 		return destination{}, fmt.Errorf("%s is inside this repository: "+
@@ -102,16 +102,6 @@ func readGoMod(file string) (*modfile.File, error) {
 		return nil, fmt.Errorf("%s has no module directive", file)
 	}
 	return goMod, nil
-}
-
-func noModuleError(dir string) error {
-	parent := filepath.ToSlash(filepath.Dir(filepath.Clean(dir)))
-	name := path.Base(parent)
-	if !token.IsIdentifier(name) {
-		name = "shop"
-	}
-	return fmt.Errorf("%s is not in a Go module. Create one, then run this command again:\n"+
-		"  mkdir -p %s\n  go -C %s mod init %s", dir, parent, parent, name)
 }
 
 func sameFile(a, b string) bool {

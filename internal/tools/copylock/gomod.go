@@ -28,16 +28,17 @@ func updateGoMod(dest destination, needed []dependency) (changes []string, err e
 			required[dep.path] = newRequirement(dep.path, dep.initial)
 			changes = append(changes, fmt.Sprintf("added %s %s%s", dep.path, dep.initial, dep.note))
 		case semver.Compare(r.Mod.Version, dep.minimum) < 0:
-			required[dep.path] = newRequirement(dep.path, dep.minimum)
+			required[dep.path] = newRequirement(dep.path, dep.upgrade)
 			changes = append(changes, fmt.Sprintf("upgraded %s => %s%s",
-				dep.path+" "+r.Mod.Version, dep.minimum, dep.note))
+				dep.path+" "+r.Mod.Version, dep.upgrade, dep.note))
 		}
 	}
 	if goLine := goLineFor(required[goRedisPath].Mod.Version); !goLineAtLeast(dest.goMod, goLine) {
 		if err := dest.goMod.AddGoStmt(goLine); err != nil {
 			return nil, err
 		}
-		changes = append(changes, "raised the go line to "+goLine)
+		changes = append(changes,
+			"raised the go line to "+goLine+", which affects the whole module: run all its tests")
 	}
 	if len(changes) == 0 {
 		return nil, nil
