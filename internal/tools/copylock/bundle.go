@@ -26,6 +26,8 @@ type bundle struct {
 	dependencies []dependency
 	withMonitor  bool
 	advice       string // printed after the commands that test the copy
+	prefix       string // of the lock's keys
+	prefixAdvice string // printed with a warning about the keys
 }
 
 // newBundle adds the licence to code from dir, marks each file's origin and renames the package.

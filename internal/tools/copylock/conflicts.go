@@ -8,7 +8,8 @@ import (
 )
 
 // findConflicts describes the user's files that would stay, but cannot be compiled with the bundle.
-func findConflicts(p *plan) []string {
+// It also names those that declare something that the bundle declares.
+func findConflicts(p *plan) (found, redeclared []string) {
 	b := p.bundle
 	declaredIn := map[string]string{}
 	for name, text := range b.files {
@@ -24,19 +25,19 @@ func findConflicts(p *plan) []string {
 		delete(files, name)
 	}
 
-	var found []string
 	for _, name := range files.Names() {
 		pkg := gosource.PackageName(files[name])
 		if strings.TrimSuffix(pkg, "_test") != b.packageName {
 			found = append(found, name+" is in package "+pkg+", not "+b.packageName)
 		}
-		for _, id := range declaredNames(files[name]) {
+		for _, id := range declaredNames(renamePackage(files[name], b.packageName)) {
 			if other, ok := declaredIn[id]; ok {
 				found = append(found, name+" and "+other+" both declare "+id)
+				redeclared = append(redeclared, name)
 			}
 		}
 	}
-	return found
+	return found, redeclared
 }
 
 // declaredNames returns the package-qualified names that no other file may declare again.

@@ -22,6 +22,8 @@ docs/lifting.md shows how to call it, and what to do before you deploy.
 A lock named "invoice" has the Redis key %q.
 `
 
+const copyPrefixAdvice = "For a prefix other than %q, repeat the command with KEY_PREFIX.\n"
+
 // Copy copies a chapter's lock.go.
 func Copy(r *repo.Repo, opts Options, out io.Writer) error {
 	if opts.Lock == "" || opts.Dest == "" {
@@ -50,12 +52,10 @@ func Copy(r *repo.Repo, opts Options, out io.Writer) error {
 		return err
 	}
 	b.advice = fmt.Sprintf(copyAdvice, prefix+"invoice")
-	p, err := newPlan(dest, b)
-	if err != nil {
-		return err
+	if opts.KeyPrefix == nil {
+		b.prefixAdvice = fmt.Sprintf(copyPrefixAdvice, prefix)
 	}
-	p.keyWarning = prefixWarning(p, prefix, copyRemedy)
-	return execute(p, opts, out)
+	return deliver(b, dest, opts, out)
 }
 
 func chapterDir(r *repo.Repo, lock string) (string, error) {

@@ -28,8 +28,12 @@ func rejectFlawed(ch repo.Chapter) error {
 	return nil
 }
 
-// execute carries out a plan, updates go.mod, and prints what changed and what to do next.
-func execute(p *plan, opts Options, out io.Writer) error {
+// deliver writes the bundle, updates go.mod, and prints what changed and what to do next.
+func deliver(b *bundle, dest destination, opts Options, out io.Writer) error {
+	p, err := newPlan(dest, b)
+	if err != nil {
+		return err
+	}
 	if (len(p.existing) > 0 || len(p.conflicts) > 0) && !opts.Force {
 		return p.needsForceError()
 	}
@@ -38,13 +42,13 @@ func execute(p *plan, opts Options, out io.Writer) error {
 		return err
 	}
 	printChanges(out, p)
-	fmt.Fprint(out, oldClientWarning(p.dest.goMod)) // before updateGoMod adds v9
-	changes, err := updateGoMod(p.dest, p.bundle.dependencies)
+	fmt.Fprint(out, oldClientWarning(dest.goMod)) // before updateGoMod adds v9
+	changes, err := updateGoMod(dest, b.dependencies)
 	if err != nil {
 		return fmt.Errorf("the lock was copied, but go.mod was not updated: %w. "+
 			"Fix that, and repeat the command with FORCE=1", err)
 	}
-	printGoModChanges(out, p.dest, changes)
-	printNextSteps(out, p.dest, p.bundle)
+	printGoModChanges(out, dest, changes)
+	printNextSteps(out, dest, b)
 	return nil
 }

@@ -1,6 +1,7 @@
 package copylock
 
 import (
+	"cmp"
 	"io"
 	"os"
 	"os/exec"
@@ -55,9 +56,9 @@ func newRealFixture(t *testing.T) *fixture {
 	return f
 }
 
-// lift copies chapter 03 and returns what was printed.
+// lift copies a production lock, by default chapter 03's, and returns what was printed.
 func (f *fixture) lift(opts Options) (string, error) {
-	opts.Lock = "03"
+	opts.Lock = cmp.Or(opts.Lock, "03")
 	opts.Dest = f.dest
 	var out strings.Builder
 	err := Lift(f.repo, opts, &out)

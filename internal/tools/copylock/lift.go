@@ -14,6 +14,13 @@ import (
 
 const liftExample = "For example:\n  make lift CH=04 DEST=../shop/lock PKG=lock"
 
+const liftPrefixAdvice = "For a prefix other than \"lock:\", pass WithKeyPrefix to every New.\n"
+
+const ignoredPrefixWarning = `
+WARNING: make lift ignores KEY_PREFIX. A production lock has the prefix "lock:",
+unless you pass WithKeyPrefix(%q) to New.
+`
+
 // Lift copies a production lock.
 func Lift(r *repo.Repo, opts Options, out io.Writer) error {
 	if opts.Dest == "" {
@@ -34,15 +41,12 @@ func Lift(r *repo.Repo, opts Options, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	p, err := newPlan(dest, b)
-	if err != nil {
-		return err
-	}
-	p.keyWarning = liftKeyWarning(p)
+	b.prefix = defaultPrefix
+	b.prefixAdvice = liftPrefixAdvice
 	if opts.KeyPrefix != nil {
-		p.keyWarning += fmt.Sprintf(ignoredPrefixWarning, *opts.KeyPrefix)
+		defer fmt.Fprintf(out, ignoredPrefixWarning, *opts.KeyPrefix)
 	}
-	return execute(p, opts, out)
+	return deliver(b, dest, opts, out)
 }
 
 func productionDir(r *repo.Repo, lock string) (string, error) {

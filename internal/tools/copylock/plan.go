@@ -29,6 +29,7 @@ type plan struct {
 	backupDir string   // relative to dest
 
 	conflicts  []string // why the package will not compile afterwards
+	redeclared []string // the user's files that stay, and declare one of the bundle's names
 	keyWarning string   // set if the Redis keys may not be those that the user expects
 }
 
@@ -61,7 +62,8 @@ func newPlan(dest destination, b *bundle) (*plan, error) {
 			return nil, err
 		}
 	}
-	p.conflicts = findConflicts(p)
+	p.conflicts, p.redeclared = findConflicts(p)
+	p.keyWarning = keyWarning(p)
 	return p, nil
 }
 

@@ -26,7 +26,7 @@ func choosePrefix(dest destination, opts Options) (string, error) {
 	if previous, ok := readPrefix(files); ok {
 		return previous, nil
 	}
-	if opts.Force && containsCode(files, lockGoMarker) {
+	if opts.Force && strings.Contains(joinCode(files), lockGoMarker) {
 		return "", errPrefixNeeded
 	}
 	return defaultPrefix, nil
@@ -38,6 +38,7 @@ func (b *bundle) setPrefix(prefix string) error {
 		return fmt.Errorf("this lock cannot have the key prefix %q: with a closing brace, "+
 			"a key and its fencing counter would be in different Redis Cluster slots", prefix)
 	}
+	b.prefix = prefix
 	return errors.Join(
 		b.replaceString("lock.go", defaultPrefix, prefix),
 		b.replaceString("lock_test.go", defaultPrefix+"order:1", prefix+"order:1"),

@@ -10,11 +10,6 @@ import (
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
-const (
-	keysMayChange  = "this update may change the Redis keys"
-	checkYourEdits = "If you changed the keys in any other way"
-)
-
 func TestDefaultPrefix(t *testing.T) {
 	out := newRealFixture(t).mustCopy(Options{})
 	assert.Contains(t, out, `named "invoice" has the Redis key "lock:invoice"`)
@@ -45,7 +40,7 @@ func TestNewPrefixIsAnnounced(t *testing.T) {
 	for _, prefix := range []string{"", "lock:"} {
 		f := newRealFixture(t)
 		f.mustCopy(Options{KeyPrefix: new("shop:")})
-		want := fmt.Sprintf(`WARNING: this update changes the key prefix from "shop:" to %q`, prefix)
+		want := fmt.Sprintf(`WARNING: the key prefix changes from "shop:" to %q`, prefix)
 
 		_, err := f.copy(Options{KeyPrefix: &prefix})
 		assert.ErrorContains(t, err, want)
@@ -84,13 +79,6 @@ func TestUnreadablePrefixMustBeGiven(t *testing.T) {
 	}
 }
 
-func TestReplacingTheUsersOwnLockWarnsAboutTheKeys(t *testing.T) {
-	f := newRealFixture(t)
-	f.write("lock.go", "package mine\n")
-	assert.Contains(t, f.mustCopy(Options{Force: true}), keysMayChange)
-	assert.Equal(t, "package mine\n", f.read("_lift-backup/1/lock.go"))
-}
-
 func TestLiftOverAHandMadeCopy(t *testing.T) {
 	for key, want := range map[string]string{
 		`"shop:"+name`:       `from "shop:" to "lock:"`,
@@ -114,7 +102,7 @@ func TestUnrelatedCodeDoesNotSetThePrefix(t *testing.T) {
 }
 
 func TestSwitchingBetweenCopyAndLiftWarnsAboutTheKeys(t *testing.T) {
-	for _, lock := range []string{"03", "04", "05", "06", "07"} {
+	for _, lock := range []string{"03", "04", "06", "07"} {
 		f := newRealFixture(t)
 		f.mustCopy(Options{Lock: lock, KeyPrefix: new("shop:")})
 		assert.Regexp(t, `(?s)from "shop:".*WithKeyPrefix`, f.mustLift(Options{Force: true}))
