@@ -10,15 +10,15 @@
 // declarations that were identical are copied. Add new declarations and edit the differing ones by
 // hand. Each lock is compared with its base, so fixing one difference can reveal the next.
 //
-// Code passes from lock to lock, as from 04 through 06 to 07. If 07's file is committed, it gets
-// all the code that it shares with 06. If not, it gets only 04's code, and only if the sync has
-// just updated 06's file. Outside a git checkout, no file counts as committed.
+// Code passes from lock to lock, as from 04 through 06 to 07, so 07 gets all the code that it shares
+// with 06. Before a file that is not committed is overwritten, it is saved under _sync-backup.
 package main
 
 import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -45,7 +45,7 @@ func main() {
 	from := flag.String("from", "", "copy shared code from this `chapter`, such as 04 or fair")
 	accept := flag.Bool("accept", false, "record the remaining differences as intended")
 	flag.Parse()
-	err := run(*from, *accept)
+	err := run(*from, *accept, os.Stdout)
 	if *from != "" {
 		err = errors.Join(err, checkLocksCompile())
 	}
@@ -56,7 +56,7 @@ func main() {
 }
 
 // run works in the current directory, which must be the root of the repository.
-func run(from string, accept bool) error {
+func run(from string, accept bool, out io.Writer) error {
 	recorded, err := gosource.ReadText(differencesFile)
 	if err != nil {
 		return err
@@ -70,8 +70,8 @@ func run(from string, accept bool) error {
 		if err != nil {
 			return err
 		}
-		for _, origin := range []string{dir, repo.LockerDir(dir)} {
-			if err := propagate(files, origin, origin, recorded, false); err != nil {
+		for _, lock := range []string{dir, repo.LockerDir(dir)} {
+			if err := propagate(files, lock, recorded, out); err != nil {
 				return err
 			}
 		}
@@ -81,11 +81,11 @@ func run(from string, accept bool) error {
 	if err != nil {
 		return err
 	}
-	if accept {
-		return os.WriteFile(differencesFile, []byte(actual), 0o644)
-	}
 	if actual == recorded {
 		return nil
+	}
+	if accept {
+		return overwrite(differencesFile, actual, out)
 	}
 	advice := "To copy a change to the other chapters: make sync CH=<the chapter that you edited>\n" +
 		"Declarations that already differed must be edited by hand."
