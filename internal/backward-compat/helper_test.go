@@ -65,7 +65,7 @@ func readFiles(t *testing.T, tree fs.FS, patterns ...string) map[string]string {
 }
 
 // run runs a command in dir, logs its output, and requires it to succeed.
-func run(t *testing.T, dir string, env []string, name string, args ...string) {
+func run(t *testing.T, dir string, env []string, name string, args ...string) (output string) {
 	t.Helper()
 	cmd := exec.Command(name, args...)
 	cmd.Dir = dir
@@ -73,4 +73,5 @@ func run(t *testing.T, dir string, env []string, name string, args ...string) {
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s\n%s", cmd, out)
 	require.NoError(t, err)
+	return string(out)
 }

@@ -150,7 +150,8 @@ func updateCopies(t *testing.T, commit string, newFiles ...string) {
 			run(t, release, repo.CleanEnv(), "make", lift...)
 			before := inspectCopy(t, dest)
 
-			run(t, root, repo.CleanEnv(), "make", append(lift, "FORCE=1")...)
+			out := run(t, root, repo.CleanEnv(), "make", append(lift, "FORCE=1")...)
+			assert.NotContains(t, out, "WARNING", "the keys are the same")
 			after := inspectCopy(t, dest)
 			assert.NotEqual(t, before.header, after.header, "the copy was not updated")
 			assert.Equal(t, before.packageName, after.packageName)

@@ -8,8 +8,8 @@ import (
 )
 
 // findConflicts describes the user's files that would stay, but cannot be compiled with the bundle.
-// It also names those that declare something that the bundle declares.
-func findConflicts(p *plan) (found, redeclared []string) {
+// It also names those that may be another lock.
+func findConflicts(p *plan) (found, conflicting []string) {
 	b := p.bundle
 	declaredIn := map[string]string{}
 	for name, text := range b.files {
@@ -29,15 +29,18 @@ func findConflicts(p *plan) (found, redeclared []string) {
 		pkg := gosource.PackageName(files[name])
 		if strings.TrimSuffix(pkg, "_test") != b.packageName {
 			found = append(found, name+" is in package "+pkg+", not "+b.packageName)
+			if pkg != "main" {
+				conflicting = append(conflicting, name)
+			}
 		}
 		for _, id := range declaredNames(renamePackage(files[name], b.packageName)) {
 			if other, ok := declaredIn[id]; ok {
 				found = append(found, name+" and "+other+" both declare "+id)
-				redeclared = append(redeclared, name)
+				conflicting = append(conflicting, name)
 			}
 		}
 	}
-	return found, redeclared
+	return found, conflicting
 }
 
 // declaredNames returns the package-qualified names that no other file may declare again.

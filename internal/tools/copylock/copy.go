@@ -22,7 +22,7 @@ docs/lifting.md shows how to call it, and what to do before you deploy.
 A lock named "invoice" has the Redis key %q.
 `
 
-const copyPrefixAdvice = "For a prefix other than %q, repeat the command with KEY_PREFIX.\n"
+const copyPrefixAdvice = "To keep a prefix other than %q, repeat the command with KEY_PREFIX.\n"
 
 // Copy copies a chapter's lock.go.
 func Copy(r *repo.Repo, opts Options, out io.Writer) error {

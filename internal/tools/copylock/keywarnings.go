@@ -2,6 +2,7 @@ package copylock
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -22,13 +23,14 @@ WARNING: the key prefix changes from %q to %q.
 `
 
 const ownCodeWarning = `
-WARNING: the copy replaces or redeclares code that you wrote or edited.
-If that code is part of a lock, the Redis keys may change. Compare them.
+WARNING: the copy replaces, or conflicts with, code that you wrote or edited.
+If that code is part of a lock, the Redis keys may change. Before you deploy,
+compare the old keys with the new, and repeat any edit that affects them.
 `
 
 const unknownKeysWarning = `
-WARNING: the Redis keys may change, because the previous copy names them in
-another way. Compare them.
+WARNING: the Redis keys may change. Before you deploy, check whether you gave
+the previous copy other keys, with WithKeyPrefix or by editing this repository.
 `
 
 const twoHolders = `With different keys, an old and a new process can both acquire the same lock.
@@ -36,22 +38,20 @@ To change keys safely, see "Changing the key" in docs/migrating.md.
 `
 
 const newTypeWarning = `
-WARNING: chapter 05's lock.go stores a hash, so it cannot share a key with any
-other lock: contended calls would fail with WRONGTYPE. To move from one to the
-other, see "Changing the key" in docs/migrating.md.
+WARNING: chapter 05's lock.go stores a hash. If it shares a key with another
+kind of lock during your deployment, contended calls can fail with WRONGTYPE.
+To avoid that, see "Changing the key" in docs/migrating.md.
 `
 
 // keyWarning returns "" unless the copy may name or store its keys differently from the code that
-// it replaces or redeclares.
+// it displaces.
 func keyWarning(p *plan) (warning string) {
-	displaced := slices.Concat(p.existing, p.redeclared)
+	displaced := slices.Concat(p.existing, p.conflicting)
 	if !slices.ContainsFunc(displaced, isCode) {
 		return ""
 	}
-	old := gosource.Files{}
-	for _, name := range displaced {
-		old[name], _ = gosource.ReadText(p.dest.path(name)) // newPlan has read it without error.
-	}
+	old := p.dest.goFiles()
+	maps.DeleteFunc(old, func(name, _ string) bool { return !slices.Contains(displaced, name) })
 	oldCode, newCode := joinCode(old), joinCode(p.bundle.files)
 
 	previous, known := readPrefix(old)
@@ -59,7 +59,7 @@ func keyWarning(p *plan) (warning string) {
 		warning += fmt.Sprintf(newPrefixWarning, previous, p.bundle.prefix)
 	}
 	switch {
-	case slices.ContainsFunc(p.toBackUp, isCode), slices.ContainsFunc(p.redeclared, isCode):
+	case slices.ContainsFunc(p.toBackUp, isCode), slices.ContainsFunc(p.conflicting, isCode):
 		warning += ownCodeWarning
 	case !known && !sameProductionKeys(oldCode, newCode):
 		warning += unknownKeysWarning
@@ -73,38 +73,32 @@ func keyWarning(p *plan) (warning string) {
 	return warning
 }
 
-// keyDefinition captures the name and the value of a prefix, such as `counterPrefix = "fence:"`,
-// or of the method redisKey.
-var keyDefinition = regexp.MustCompile(`([a-z]+Prefix *[:=]|\) redisKey) *(".*"|\([^}]*\})`)
+// keyDefinition matches a prefix, such as `counterPrefix = "fence:"`, or the method redisKey. It
+// captures the name.
+var keyDefinition = regexp.MustCompile(`(\b[a-z]+Prefix|\) redisKey)(?: ?[:=] ".*|\([^}]*\})`)
 
 // sameProductionKeys reports whether both are production locks, and agree on each key that both
-// define. Even unedited copies can disagree, if one came from an edited repository.
+// have. Even unedited copies can disagree, if one came from an edited repository.
 func sameProductionKeys(oldCode, newCode string) bool {
 	if !strings.Contains(oldCode, productionMarker) || !strings.Contains(newCode, productionMarker) {
 		return false
 	}
-	newKeys := keyDefinitions(newCode)
-	for name, oldValue := range keyDefinitions(oldCode) {
-		if newValue, ok := newKeys[name]; ok && newValue != oldValue {
+	for _, match := range keyDefinition.FindAllStringSubmatch(newCode, -1) {
+		definition, name := match[0], match[1]
+		if strings.Contains(oldCode, name) && !strings.Contains(oldCode, definition+"\n") {
 			return false
 		}
 	}
 	return true
 }
 
-func keyDefinitions(code string) map[string]string {
-	values := map[string]string{}
-	for _, match := range keyDefinition.FindAllStringSubmatch(code, -1) {
-		values[match[1]] = match[2]
-	}
-	return values
-}
+var alignment = regexp.MustCompile(` +`)
 
-// joinCode returns the text of the lock's package, without its tests and the monitor.
+// joinCode returns the lock's code without its tests, the monitor, and gofmt's alignment.
 func joinCode(files gosource.Files) (code string) {
-	for _, name := range files.Names() {
+	for name, text := range files {
 		if isCode(name) && path.Dir(name) == "." {
-			code += files[name]
+			code += alignment.ReplaceAllString(text, " ")
 		}
 	}
 	return code

@@ -65,7 +65,7 @@ func TestPlainUpdateDoesNotWarn(t *testing.T) {
 	}
 }
 
-func TestOwnCodeWarnsOnlyIfReplacedOrRedeclared(t *testing.T) {
+func TestOwnCodeWarnsOnlyIfItIsInTheWay(t *testing.T) {
 	const lock = "\n\nfunc TryLock() {}\n\nfunc New() {}\n"
 	for _, tc := range []struct {
 		file, text string
@@ -73,7 +73,9 @@ func TestOwnCodeWarnsOnlyIfReplacedOrRedeclared(t *testing.T) {
 	}{
 		{"lock.go", "package lock\n", true},
 		{"mutex.go", "package lock" + lock, true},
-		{"mutex.go", "package other" + lock, true},
+		{"mutex.go", "package other\n\nfunc Obtain() {}\n", true},
+		{"main.go", "package main" + lock, true},
+		{"cache.go", "package lock\n\nfunc Get() {}\n", false},
 		{"mutex_test.go", "package lock" + lock, false},
 		{"main.go", "package main\n\nfunc main() {}\n", false},
 	} {
@@ -92,6 +94,8 @@ func TestOwnCodeWarnsOnlyIfReplacedOrRedeclared(t *testing.T) {
 func TestCopyFromAnEditedRepositoryWarns(t *testing.T) {
 	for _, tc := range []struct{ lock, from, to string }{
 		{"03", `"lock:"`, `"shop:"`},
+		{"03", `"lock:"`, `appPrefix`},
+		{"03", `keyPrefix:  "lock:",`, ``},
 		{"04", `keyPrefix + name`, `keyPrefix + name + ":v2"`},
 		{"07", `"fence:"`, `"shop:fence:"`},
 		{"fair", `"queue:"`, `"shop:queue:"`},

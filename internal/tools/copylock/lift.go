@@ -14,7 +14,7 @@ import (
 
 const liftExample = "For example:\n  make lift CH=04 DEST=../shop/lock PKG=lock"
 
-const liftPrefixAdvice = "For a prefix other than \"lock:\", pass WithKeyPrefix to every New.\n"
+const liftPrefixAdvice = "To keep a prefix other than \"lock:\", pass WithKeyPrefix to every New.\n"
 
 const ignoredPrefixWarning = `
 WARNING: make lift ignores KEY_PREFIX. A production lock has the prefix "lock:",

@@ -28,9 +28,9 @@ type plan struct {
 	toBackUp  []string // those of existing that the user wrote or edited
 	backupDir string   // relative to dest
 
-	conflicts  []string // why the package will not compile afterwards
-	redeclared []string // the user's files that stay, and declare one of the bundle's names
-	keyWarning string   // set if the Redis keys may not be those that the user expects
+	conflicts   []string // why the package will not compile afterwards
+	conflicting []string // the files that cause those conflicts, and may be another lock
+	keyWarning  string   // set if the Redis keys may not be those that the user expects
 }
 
 func newPlan(dest destination, b *bundle) (*plan, error) {
@@ -62,7 +62,7 @@ func newPlan(dest destination, b *bundle) (*plan, error) {
 			return nil, err
 		}
 	}
-	p.conflicts, p.redeclared = findConflicts(p)
+	p.conflicts, p.conflicting = findConflicts(p)
 	p.keyWarning = keyWarning(p)
 	return p, nil
 }

@@ -22,8 +22,8 @@ func (p *plan) needsForceError() error {
 	message += conflictList(p.conflicts) + "\n"
 	switch {
 	case len(p.toBackUp) > 0:
-		message += "To keep your files in place, choose another DEST.\n" +
-			"To replace them, add FORCE=1. They will be saved in " + p.backupDir + ".\n"
+		message += "Unless you are updating a copy, choose another DEST.\n" +
+			"To replace the files, add FORCE=1. Yours will be saved in " + p.backupDir + ".\n"
 	case len(p.conflicts) > 0:
 		message += "Choose another DEST, or add FORCE=1 to copy the lock anyway.\n"
 	default:
