@@ -91,7 +91,7 @@ func run(from string, accept bool, out io.Writer) error {
 		"Declarations that already differed must be edited by hand."
 	if from != "" {
 		advice = "These differences remain after make sync CH=" + from + ".\n" +
-			"If you have edited another chapter too, sync from that one. If not, edit them by hand."
+			"Make the change by hand in a chapter that lacks it, and sync from that one."
 	}
 	diff := textdiff.Unified(textdiff.Side{Name: differencesFile, Text: recorded},
 		textdiff.Side{Name: "now", Text: actual})

@@ -24,7 +24,7 @@ func overwrite(path, text string, out io.Writer) error {
 		if err != nil {
 			return fmt.Errorf("%s was not updated, because the backup failed: %w", path, err)
 		}
-		fmt.Fprintf(out, "%s is not committed. To recover your edits, see\n  %s\n", path, backup)
+		fmt.Fprintf(out, "saved the uncommitted %s as %s\n", path, backup)
 	}
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 		return err
