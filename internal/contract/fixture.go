@@ -29,7 +29,7 @@ const (
 // fixture is the environment of one case with one lock.
 //
 // It implements [require.TestingT]. Failures are collected instead of failing the test at once,
-// because some are expected (see knownFlaws) and some lead to a repeat (see runOnServer).
+// because some are expected (see knownFlaws).
 type fixture struct {
 	locks.Chapter
 	server        server
@@ -124,7 +124,7 @@ func (t *fixture) errorReplies() []string {
 	return replies
 }
 
-// timeout returns a context that times out after d, or later if runOnServer allows more time.
+// timeout returns a context that times out after d, or later on a real server.
 func (t *fixture) timeout(d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(ctx, d*time.Duration(t.timeoutFactor))
 	context.AfterFunc(ctx, cancel)

@@ -130,20 +130,19 @@ var releaseOutcomeCases = []testCase{
 		description: "Unlock on a hung Redis reports an unknown outcome, and a later call gets a " +
 			"definite result.",
 		run: func(t *fixture) {
-			lock := t.newClient("A", shortReadTimeout, noRetries).mustAcquire(key)
+			a := t.newClient("A", shortReadTimeout, noRetries)
+			lock := a.mustAcquire(key)
 			t.server.Hang()
 			start := time.Now()
 			assertUnknownOutcome(t, lock.Unlock(ctx))
 			assertWithin(t, start, 3*time.Second)
 			t.server.Resume()
 
-			// A loaded machine may need more than one call.
-			definite := eventually(func() bool {
-				err := lock.Unlock(ctx)
-				return err == nil || errors.Is(err, t.ErrNotHeld) ||
-					errors.Is(err, t.ErrReleaseUnconfirmed)
-			})
-			assert.True(t, definite, "the outcome is still unknown")
+			eventually(func() bool { return a.Redis().Ping(ctx).Err() == nil })
+			err := lock.Unlock(ctx)
+			definite := err == nil || errors.Is(err, t.ErrNotHeld) ||
+				errors.Is(err, t.ErrReleaseUnconfirmed)
+			assert.True(t, definite, "the outcome is still unknown: %v", err)
 		},
 	},
 	{

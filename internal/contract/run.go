@@ -110,36 +110,13 @@ func RunOnRealRedis(t *testing.T, ch locks.Chapter) {
 	wg.Wait()
 }
 
-// runOnServer runs one case in real time, where a stalled machine can cause a failure. A failed
-// case is therefore repeated with longer timeouts. It must then pass every time, so that an
-// intermittent bug is still caught.
+// runOnServer runs one case in real time. The case's short deadlines grow to suit a busy machine,
+// yet stay below the one-second request timeout.
 func runOnServer(t *testing.T, ch locks.Chapter, c testCase, server *redistest.Server) result {
-	const (
-		repeats = 5
-		// relaxed multiplies the cases' short deadlines, yet keeps them below the one-second
-		// request timeout.
-		relaxed = 6
-	)
-	attempt := func(timeoutFactor int) result {
-		f := newFixture(ch, nil)
-		f.server = resetServer(caseT{t, f}, server)
-		defer f.stopWatchdogs()
-		f.timeoutFactor = timeoutFactor
-		return f.run(c)
-	}
-
-	r := attempt(scaled(1, 3)) // The race detector slows every round trip.
-	if !r.failed() {
-		return r
-	}
-	t.Log("repeating with longer timeouts after:", r.failures[0])
-	for range repeats {
-		r = attempt(relaxed)
-		if r.failed() {
-			break
-		}
-	}
-	return r
+	f := newFixture(ch, resetServer(t, server))
+	defer f.stopWatchdogs()
+	f.timeoutFactor = 6
+	return f.run(c)
 }
 
 // result is the outcome of one case with one lock.

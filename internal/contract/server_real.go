@@ -14,24 +14,16 @@ import (
 // realServer implements server with a redis-server process and one proxy for each client.
 type realServer struct {
 	*redistest.Server
-	t     caseT
+	t     *testing.T
 	admin *redis.Client // bypasses the proxies
 	links []realLink
 }
-
-// caseT records a proxy's failures in the fixture, so that runOnServer can repeat the case.
-type caseT struct {
-	*testing.T
-	fixture *fixture
-}
-
-func (t caseT) Errorf(format string, args ...any) { t.fixture.Errorf(format, args...) }
 
 // realServer returns the server of a case that runs only on realRedis.
 func (t *fixture) realServer() *realServer { return t.server.(*realServer) }
 
 // resetServer makes the process healthy and empty, whatever the previous case did to it.
-func resetServer(t caseT, process *redistest.Server) *realServer {
+func resetServer(t *testing.T, process *redistest.Server) *realServer {
 	select {
 	case <-process.Exited():
 		process.Restart()
@@ -40,9 +32,8 @@ func resetServer(t caseT, process *redistest.Server) *realServer {
 	}
 	s := &realServer{Server: process, t: t, admin: process.Client(t)}
 	s.RestoreMemory()
-	// Report to t.T, because the fixture would not print these errors.
-	require.NoError(t.T, s.admin.FlushAll(ctx).Err())
-	require.NoError(t.T, s.admin.ScriptFlush(ctx).Err())
+	require.NoError(t, s.admin.FlushAll(ctx).Err())
+	require.NoError(t, s.admin.ScriptFlush(ctx).Err())
 	return s
 }
 
