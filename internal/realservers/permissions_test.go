@@ -17,6 +17,7 @@ import (
 	"example.com/redislock/docs/production"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
 // The ACL rules in docs/production.md are enough to acquire, wait for, extend and release each
@@ -121,12 +122,14 @@ func testPermissions(t *testing.T, ch locks.Chapter, admins []*redis.Client) {
 
 func testSmallLockPermissions(t *testing.T, ch locks.Chapter, admins []*redis.Client) {
 	locker := restrictedLocker(t, ch, admins)
-	// On a busy machine, a node can time out and keep its key.
-	require.EventuallyWithT(t, func(c *assert.CollectT) {
-		lock, err := locker.TryLock(ctx, rand.Text(), ttl)
-		require.NoError(c, err)
-		assert.NoError(c, lock.Unlock(ctx))
-	}, waitTimeout, pollInterval)
+	err := testenv.RetryTimeouts(ctx, testenv.NodeTimeout, func() error {
+		lock, err := locker.TryLock(ctx, rand.Text(), ttl) // A node that times out can keep its key.
+		if err != nil {
+			return err
+		}
+		return lock.Unlock(ctx)
+	})
+	require.NoError(t, err)
 }
 
 // restrictedLocker connects to the admins' servers as the user shop.

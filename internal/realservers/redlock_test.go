@@ -3,6 +3,9 @@ package realservers_test
 import (
 	"context"
 	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -83,10 +86,13 @@ func TestSmallLocksTimeOutAnAsyncClient(t *testing.T) {
 	for _, ch := range []locks.Chapter{locks.Redlock.Small(), locks.Fenced.Small()} {
 		locker := ch.New(locks.Options{}, nodes...)
 		// On a busy machine, a healthy node can time out too and keep its key.
-		require.EventuallyWithT(t, func(c *assert.CollectT) {
-			newName := rand.Text()
-			assert.NoError(c, locker.Do(ctx, newName, ttl, func(context.Context) error { return nil }))
+		var err error
+		require.Eventually(t, func() bool {
+			err = locker.Do(ctx, rand.Text(), ttl, func(context.Context) error { return nil })
+			nodesTimedOut := strings.Count(fmt.Sprint(err), context.DeadlineExceeded.Error())
+			return nodesTimedOut < 2
 		}, waitTimeout, pollInterval, ch.Name())
+		assert.NoError(t, err, ch.Name())
 	}
 }
 
@@ -125,7 +131,7 @@ func TestRedlockSimultaneousAcquires(t *testing.T) {
 			wg.Go(func() {
 				<-gate
 				lock, err := locker.TryLock(roundCtx, "order:1", ttl)
-				if err != nil {
+				if errors.Is(err, redlock.ErrNotAcquired) {
 					contended.Add(1)
 					lock, err = locker.Lock(roundCtx, "order:1", ttl)
 				}

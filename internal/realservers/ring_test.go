@@ -1,7 +1,6 @@
 package realservers_test
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -22,7 +21,7 @@ func TestRingGrantsTheLockTwiceAfterACrash(t *testing.T) {
 		HeartbeatFrequency: 50 * time.Millisecond,
 	})
 	defer func() { require.NoError(t, ring.Close()) }()
-	locker := watchdog.New(ring)
+	locker := watchdog.New(ring, watchdog.WithRequestTimeout(5*time.Second))
 	first, err := locker.TryLock(ctx, "order:1", time.Minute)
 	require.NoError(t, err)
 	for _, server := range servers {
@@ -30,13 +29,9 @@ func TestRingGrantsTheLockTwiceAfterACrash(t *testing.T) {
 			server.Crash()
 		}
 	}
-	waiting, cancel := context.WithTimeout(ctx, waitTimeout)
-	defer cancel()
-	var second *watchdog.Lock
-	require.Eventually(t, func() bool {
-		second, err = locker.TryLock(waiting, "order:1", time.Minute)
-		return err == nil
-	}, waitTimeout, 50*time.Millisecond)
+	require.Eventually(t, func() bool { return ring.Len() == 1 }, waitTimeout, pollInterval)
+	second, err := locker.TryLock(ctx, "order:1", time.Minute)
+	require.NoError(t, err)
 	require.NoError(t, first.Context().Err(), "there are two holders")
 	require.ErrorIs(t, first.Unlock(ctx), watchdog.ErrStolen)
 	require.NoError(t, second.Unlock(ctx))

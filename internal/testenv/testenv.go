@@ -1,5 +1,5 @@
-// Package testenv has what test packages share: a TestMain, the switch for slow tests, and a loop
-// that breaks the connection at each command of a recipe.
+// Package testenv has what test packages share: a TestMain, the switch for slow tests, a retry for
+// timeouts, and a loop that breaks the connection at each command of a recipe.
 package testenv
 
 import (

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -95,19 +94,14 @@ func (f fixture) requireNoLockLost(t *testing.T, outage func()) {
 	}
 
 	// On a busy machine the outage can outlast Unlock, which then reports an unknown outcome.
-	var retries atomic.Int32
-	unlock := func(lock locks.Lock) (err error) {
-		for range 10 {
-			err = unlockOnce(lock)
+	unlock := func(lock locks.Lock) error {
+		return testenv.RetryTimeouts(t.Context(), testenv.UnlockTimeout, func() error {
+			err := unlockOnce(lock)
 			if errors.Is(err, f.chapter.ErrReleaseUnconfirmed) {
 				return nil // the outage has swallowed the reply
 			}
-			if err == nil || errors.Is(err, f.chapter.ErrNotHeld) {
-				break
-			}
-			retries.Add(1)
-		}
-		return err
+			return err
+		})
 	}
 
 	held := f.acquireAll(t, names)
@@ -131,7 +125,6 @@ func (f fixture) requireNoLockLost(t *testing.T, outage func()) {
 	holders.Wait()
 	acquired := wait()
 	t.Log("from Unlock to the next holder:", summarize(released, acquired))
-	t.Logf("%d releases needed %d retries", 2*len(held), retries.Load())
 }
 
 func restart(server *redistest.Server) {

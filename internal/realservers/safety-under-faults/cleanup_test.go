@@ -13,13 +13,12 @@ import (
 
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
-// cleanupTime is how long a production lock's key may outlast Unlock or a failed acquire.
-const cleanupTime = 5 * time.Second
-
-// errKeyLeft is the one failure that an overloaded machine does not explain.
-var errKeyLeft = errors.New("the key stays until it expires")
+// cleanupTime is how long a production lock's key may outlast Unlock or a failed acquire on a busy
+// machine. The contract checks the exact times.
+const cleanupTime = 10 * time.Second
 
 // A scenario injects a fault into a probe's call of Unlock or TryLock, and checks the cleanup.
 type scenario func(*probe) error
@@ -31,30 +30,19 @@ type probe struct {
 	network        network
 	admins         []*redis.Client // one for each primary
 	name           string
+	lock           locks.Lock
 	acquireTimeout time.Duration
 }
 
-// verifyCleanup runs each scenario with each production lock, while the workloads continue. A
-// scenario that misses its timing is repeated, in case the machine was busy.
+// verifyCleanup runs each scenario with each production lock, while the workloads continue.
 func (all workloads) verifyCleanup(topo *topology, scenarios map[string]scenario) {
-	const maxRuns = 3
 	var wg sync.WaitGroup
 	for _, w := range all {
 		if w.chapter.IsSmall {
 			continue // It leaves the key to expire.
 		}
 		for name, run := range scenarios {
-			wg.Go(func() {
-				var err error
-				for range maxRuns {
-					err = run(w.newProbe(topo))
-					if err == nil || errors.Is(err, errKeyLeft) {
-						break
-					}
-					w.t.Logf("%s, %s: %v", w.name, name, err)
-				}
-				assert.NoError(w.t, err, "%s, %s", w.name, name)
-			})
+			wg.Go(func() { assert.NoError(w.t, run(w.newProbe(topo)), "%s, %s", w.name, name) })
 		}
 	}
 	wg.Wait()
@@ -67,7 +55,6 @@ func (w *workload) newProbe(topo *topology) *probe {
 		ctx:            w.t.Context(),
 		locker:         topo.newLocker(w.t, spec, locks.Options{}),
 		network:        spec.network,
-		name:           w.name + ":" + rand.Text(),
 		acquireTimeout: waitTimeout,
 	}
 	for _, s := range topo.primaries {
@@ -86,17 +73,26 @@ func (p *probe) eachLink(inject func(*redistest.Link)) {
 
 // unlockAfter acquires the lock on every node, injects the fault, and calls Unlock once.
 func (p *probe) unlockAfter(inject func()) error {
-	lock, err := p.locker.TryLock(p.ctx, p.name, endlessTTL)
+	// On a busy machine, connecting can take longer than the request timeout of one second.
+	if err := testenv.RetryTimeouts(p.ctx, time.Second, p.acquireOnAllNodes); err != nil {
+		return err
+	}
+	inject()
+	_ = p.lock.Unlock(p.ctx) // It may report the fault.
+	return p.awaitCleanup()
+}
+
+func (p *probe) acquireOnAllNodes() (err error) {
+	p.name = rand.Text() // An attempt that times out can leave its key behind.
+	p.lock, err = p.locker.TryLock(p.ctx, p.name, endlessTTL)
 	if err != nil {
 		return err
 	}
-	onAllNodes := p.awaitKeys(len(p.admins), cleanupTime)
-	inject()
-	_ = lock.Unlock(p.ctx) // It may report the fault.
-	if !onAllNodes {
+	if !p.awaitKeys(len(p.admins), cleanupTime/2) {
+		_ = p.lock.Unlock(p.ctx)
 		return errors.New("a node did not grant the lock")
 	}
-	return p.awaitCleanup()
+	return nil
 }
 
 // failToAcquire opens the connections, injects the fault, and expects TryLock to fail.
@@ -115,12 +111,8 @@ func (p *probe) failToAcquire(inject func()) error {
 }
 
 func (p *probe) awaitCleanup() error {
-	start := time.Now()
-	if !p.awaitKeys(0, waitTimeout/2) {
-		return errKeyLeft
-	}
-	if took := time.Since(start); took > cleanupTime {
-		return fmt.Errorf("the key was removed only after %v", took)
+	if !p.awaitKeys(0, cleanupTime) {
+		return fmt.Errorf("the key is still there after %v", cleanupTime)
 	}
 	return nil
 }

@@ -78,7 +78,8 @@ func slowDownOneNode(t *testing.T, topo *topology, all workloads) {
 				topo.lastLink(p.network).Delay(delay)
 				p.acquireTimeout = delay / 2
 				if len(p.admins) > 1 { // make the quorum depend on the slow node
-					assert.NoError(t, p.admins[0].Set(t.Context(), p.key(), "other", delay).Err())
+					err := p.admins[0].Set(t.Context(), p.key(), "other", cleanupTime/3).Err()
+					assert.NoError(t, err)
 				}
 			})
 		},

@@ -12,6 +12,7 @@ import (
 
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
 // Redis restarts without its data, and another client acquires every lock. The old holder must find
@@ -81,12 +82,12 @@ func holdSmallLocks(t *testing.T, topo *topology, ch locks.Chapter) (checkLost f
 	spec := clientSpec{chapter: ch, settings: recommended, user: holderUser}
 	locker := topo.newLocker(t, spec, locks.Options{})
 	acquire := func(ttl time.Duration) (lock locks.Lock) {
-		require.EventuallyWithT(t, func(c *assert.CollectT) {
-			var err error
+		err := testenv.RetryTimeouts(t.Context(), testenv.NodeTimeout, func() (err error) {
 			name := ch.Name() + ":" + rand.Text() // An attempt that times out can leave its key.
 			lock, err = locker.TryLock(t.Context(), name, ttl)
-			assert.NoError(c, err)
-		}, waitTimeout, pollInterval, ch.Name())
+			return err
+		})
+		require.NoError(t, err, ch.Name())
 		return lock
 	}
 	finishing, renewing := acquire(endlessTTL), acquire(mediumTTL)

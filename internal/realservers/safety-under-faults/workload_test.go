@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/testenv"
 )
 
 const (
@@ -71,12 +72,12 @@ func startWorkload(t *testing.T, ch locks.Chapter, topo *topology) *workload {
 		w.clients = append(w.clients, &client{locker: w.newLocker(topo)})
 	}
 
-	require.EventuallyWithT(t, func(c *assert.CollectT) {
-		var err error
+	err := testenv.RetryTimeouts(t.Context(), testenv.NodeTimeout, func() (err error) {
 		name := w.newLongHeldName() // An attempt that times out can leave its key behind.
 		w.longHeld, err = w.clients[0].locker.TryLock(t.Context(), name, endlessTTL)
-		assert.NoError(c, err)
-	}, waitTimeout, pollInterval, w.name)
+		return err
+	})
+	require.NoError(t, err, w.name)
 
 	for _, c := range w.clients {
 		w.running.Go(func() { w.run(t.Context(), c) })
@@ -205,18 +206,15 @@ func (w *workload) criticalSection(c *client, fence int64) {
 	c.increments.Add(1)
 }
 
-// unlock calls Unlock until its outcome is known.
+// unlock calls Unlock again if the outage outlasts it.
 func (w *workload) unlock(ctx context.Context, lock locks.Lock) error {
-	for {
+	return testenv.RetryTimeouts(ctx, testenv.UnlockTimeout, func() error {
 		err := lock.Unlock(ctx)
 		if err == nil || errors.Is(err, w.chapter.ErrReleaseUnconfirmed) {
 			return nil // A fault can drop the reply to a release.
 		}
-		if errors.Is(err, w.chapter.ErrNotHeld) || ctx.Err() != nil {
-			return fmt.Errorf("release: %w", err)
-		}
-		time.Sleep(retryDelay)
-	}
+		return fmt.Errorf("release: %w", err)
+	})
 }
 
 func (w *workload) awaitProgress(n int64) {
