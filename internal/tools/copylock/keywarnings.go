@@ -80,16 +80,16 @@ var keyDefinition = regexp.MustCompile(`(\b[a-z]+Prefix|\) redisKey)(?: ?[:=] ".
 // sameProductionKeys reports whether both are production locks, and agree on each key that both
 // have. Even unedited copies can disagree, if one came from an edited repository.
 func sameProductionKeys(oldCode, newCode string) bool {
-	if !strings.Contains(oldCode, productionMarker) || !strings.Contains(newCode, productionMarker) {
-		return false
+	inBoth := func(text string) bool {
+		return strings.Contains(oldCode, text) && strings.Contains(newCode, text)
 	}
-	for _, match := range keyDefinition.FindAllStringSubmatch(newCode, -1) {
+	for _, match := range keyDefinition.FindAllStringSubmatch(oldCode+newCode, -1) {
 		definition, name := match[0], match[1]
-		if strings.Contains(oldCode, name) && !strings.Contains(oldCode, definition+"\n") {
+		if inBoth(name) && !inBoth(definition+"\n") {
 			return false
 		}
 	}
-	return true
+	return inBoth(productionMarker)
 }
 
 var alignment = regexp.MustCompile(` +`)

@@ -117,8 +117,11 @@ func TestCopyFromAnEditedRepositoryWarns(t *testing.T) {
 		f.mustLift(Options{})
 		assert.NotContains(t, f.mustLift(Options{Force: true}), "WARNING", tc)
 
+		edited := f.repo
 		f.repo = original
 		assert.Contains(t, f.mustLift(Options{Lock: tc.lock, Force: true}), keysMayChange, tc)
+		f.repo = edited
+		assert.Contains(t, f.mustLift(Options{Force: true}), keysMayChange, tc)
 	}
 }
 
