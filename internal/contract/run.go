@@ -110,8 +110,8 @@ func RunOnRealRedis(t *testing.T, ch locks.Chapter) {
 	wg.Wait()
 }
 
-// runOnServer runs one case in real time. The case's short deadlines grow to suit a busy machine,
-// yet stay below the one-second request timeout.
+// runOnServer runs one case in real time. Its deadlines grow to suit a busy machine, yet one of
+// 150 ms stays below the one-second request timeout.
 func runOnServer(t *testing.T, ch locks.Chapter, c testCase, server *redistest.Server) result {
 	f := newFixture(ch, resetServer(t, server))
 	defer f.stopWatchdogs()

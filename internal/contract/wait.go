@@ -33,7 +33,7 @@ var waitCases = []testCase{
 			start := time.Now()
 			_, err := b.Lock(t.timeout(150*time.Millisecond), key, ttl)
 			assertWithin(t, start, 150*time.Millisecond)
-			assert.Greater(t, time.Since(start), 140*time.Millisecond)
+			assert.Greater(t, time.Since(start), 140*time.Millisecond*time.Duration(t.timeoutFactor))
 			assertErrorIsOnly(t, err, t.ErrNotAcquired, context.DeadlineExceeded)
 			assert.Greater(t, len(b.Requests()), 1, "Lock did not retry")
 		},
