@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
@@ -17,11 +18,11 @@ import (
 func TestSplitBrainGrantsTheLockTwice(t *testing.T) {
 	t.Parallel()
 	group := redistest.StartPartitionableGroup(t)
-	minority, majority := reentrant.New(group.Primary.Client(t)), reentrant.New(group.Client(t))
+	minority, majority := group.Primary.Client(t), group.Client(t)
 	group.PartitionPrimary()
 	group.AwaitPromotion()
-	a := acquireEventually(t, minority, "order:1")
-	b := acquireEventually(t, majority, "order:1")
+	a := holdLock(t, minority)
+	b := holdLock(t, majority)
 	require.NoError(t, a.Context().Err())
 	require.NoError(t, b.Context().Err(), "there are two holders")
 }
@@ -32,21 +33,20 @@ func TestSplitBrainGrantsTheLockTwice(t *testing.T) {
 func TestMinReplicasOnlyShortensSplitBrain(t *testing.T) {
 	t.Parallel()
 	group := redistest.StartPartitionableGroup(t)
-	oldPrimary := group.Primary.Client(t)
-	require.NoError(t, oldPrimary.ConfigSet(ctx, "min-replicas-max-lag", "5").Err())
-	require.NoError(t, oldPrimary.ConfigSet(ctx, "min-replicas-to-write", "1").Err())
-	minority, majority := reentrant.New(oldPrimary), reentrant.New(group.Client(t))
+	minority, majority := group.Primary.Client(t), group.Client(t)
+	require.NoError(t, minority.ConfigSet(ctx, "min-replicas-max-lag", "5").Err())
+	require.NoError(t, minority.ConfigSet(ctx, "min-replicas-to-write", "1").Err())
 	group.PartitionPrimary()
-	a := acquireEventually(t, minority, "order:1")
+	a := holdLock(t, minority)
 	group.AwaitPromotion()
-	b := acquireEventually(t, majority, "order:1")
+	b := holdLock(t, majority)
 	require.NoError(t, a.Context().Err())
 	require.NoError(t, b.Context().Err(), "there are two holders")
 
 	var err error
 	require.Eventually(t, func() bool {
 		var lock *reentrant.Lock
-		lock, err = minority.TryLock(ctx, "order:2", time.Minute)
+		lock, err = reentrant.New(minority).TryLock(ctx, "order:2", time.Minute)
 		_ = lock.Unlock(ctx)
 		return err != nil && strings.Contains(err.Error(), "NOREPLICAS")
 	}, 30*time.Second, 100*time.Millisecond, "the old primary should reject writes")
@@ -54,19 +54,16 @@ func TestMinReplicasOnlyShortensSplitBrain(t *testing.T) {
 
 	// The new primary was the only replica, and has none of its own.
 	require.NoError(t, group.Replica.Client(t).ConfigSet(ctx, "min-replicas-to-write", "1").Err())
-	_, err = majority.TryLock(ctx, "order:2", time.Minute)
+	_, err = reentrant.New(majority).TryLock(ctx, "order:2", time.Minute)
 	require.ErrorContains(t, err, "NOREPLICAS", "the setting also blocks the new primary")
 }
 
-// acquireEventually retries, because the client may not have found the new primary yet.
-func acquireEventually(t *testing.T, locker *reentrant.Locker, key string) *reentrant.Lock {
+// holdLock allows the client time to find the new primary.
+func holdLock(t *testing.T, rdb redis.UniversalClient) *reentrant.Lock {
 	t.Helper()
-	var lock *reentrant.Lock
-	require.Eventually(t, func() bool {
-		var err error
-		lock, err = locker.TryLock(ctx, key, time.Minute)
-		return err == nil
-	}, 30*time.Second, 10*time.Millisecond)
+	locker := reentrant.New(rdb, reentrant.WithRequestTimeout(waitTimeout))
+	lock, err := locker.TryLock(ctx, "order:1", time.Minute)
+	require.NoError(t, err)
 	t.Cleanup(func() { _ = lock.Unlock(ctx) })
 	return lock
 }

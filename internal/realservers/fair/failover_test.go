@@ -1,7 +1,6 @@
 package fair_test
 
 import (
-	"errors"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -11,6 +10,7 @@ import (
 
 	"example.com/redislock/04-watchdog/fair"
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
 // The primary crashes while one client holds the lock and two wait, and the Sentinels promote the
@@ -26,7 +26,8 @@ func TestWaitersSurviveSentinelFailover(t *testing.T) {
 	)
 	group := redistest.StartGroup(t)
 	replica := group.Replica.Client(t)
-	locker := fair.New(group.Client(t), fair.WithPatience(longTime))
+	rdb := group.Client(t)
+	locker := fair.New(rdb, fair.WithPatience(longTime))
 	held, err := locker.Lock(ctx, lockName, longTime)
 	require.NoError(t, err)
 	defer func() { _ = held.Unlock(ctx) }() // stops the watchdog if the test fails early
@@ -48,16 +49,15 @@ func TestWaitersSurviveSentinelFailover(t *testing.T) {
 	time.Sleep(outage)
 	group.FailOver()
 
-	extended := func() bool { return held.Extend(ctx, longTime) == nil }
-	require.Eventually(t, extended, waitTimeout, pollInterval, "the holder lost the lock")
+	// go-redis repeats its last dial error for up to a second.
+	reconnected := func() bool { return rdb.Ping(ctx).Err() == nil }
+	require.Eventually(t, reconnected, waitTimeout, pollInterval)
+	extend := func() error { return held.Extend(ctx, longTime) }
+	require.NoError(t, testenv.RetryTimeouts(ctx, testenv.RequestTimeout, extend))
 	awaitQueueLength(t, replica, waiters)
 
 	holders.Add(-1)
-	released := func() bool {
-		err := held.Unlock(ctx)
-		return err == nil || errors.Is(err, fair.ErrReleaseUnconfirmed)
-	}
-	require.Eventually(t, released, waitTimeout, pollInterval, "the release failed")
+	require.NoError(t, unlockUnderLoad(held))
 	allFinished := func() bool { return finished.Load() == waiters }
 	require.Eventually(t, allFinished, waitTimeout, pollInterval, "a waiter is stuck")
 }

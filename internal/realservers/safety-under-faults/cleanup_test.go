@@ -13,12 +13,11 @@ import (
 
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/testenv"
 )
 
-// cleanupTime is how long a production lock's key may outlast Unlock or a failed acquire on a busy
-// machine. The contract checks the exact times.
-const cleanupTime = 10 * time.Second
+// cleanupTime is how long a production lock's key may outlast Unlock or a failed acquire. The
+// slowest cleanup takes about 4 s, and the rest allows for a busy machine.
+const cleanupTime = 7 * time.Second
 
 // A scenario injects a fault into a probe's call of Unlock or TryLock, and checks the cleanup.
 type scenario func(*probe) error
@@ -27,10 +26,10 @@ type scenario func(*probe) error
 type probe struct {
 	ctx            context.Context
 	locker         locks.Locker
+	nodes          []redis.UniversalClient // the locker's
 	network        network
 	admins         []*redis.Client // one for each primary
 	name           string
-	lock           locks.Lock
 	acquireTimeout time.Duration
 }
 
@@ -51,10 +50,13 @@ func (all workloads) verifyCleanup(topo *topology, scenarios map[string]scenario
 func (w *workload) newProbe(topo *topology) *probe {
 	spec := w.spec(recommended, workerUser)
 	spec.network = topo.newNetwork(w.t)
+	nodes := topo.newNodes(w.t, spec)
 	p := &probe{
 		ctx:            w.t.Context(),
-		locker:         topo.newLocker(w.t, spec, locks.Options{}),
+		locker:         w.chapter.New(locks.Options{}, nodes...),
+		nodes:          nodes,
 		network:        spec.network,
+		name:           w.name + ":" + rand.Text(),
 		acquireTimeout: waitTimeout,
 	}
 	for _, s := range topo.primaries {
@@ -73,26 +75,23 @@ func (p *probe) eachLink(inject func(*redistest.Link)) {
 
 // unlockAfter acquires the lock on every node, injects the fault, and calls Unlock once.
 func (p *probe) unlockAfter(inject func()) error {
-	// On a busy machine, connecting can take longer than the request timeout of one second.
-	if err := testenv.RetryTimeouts(p.ctx, time.Second, p.acquireOnAllNodes); err != nil {
-		return err
+	// Connect first, because on a busy machine that can outlast the lock's request timeout.
+	for _, node := range p.nodes {
+		if err := node.Eval(p.ctx, "return 1", nil).Err(); err != nil {
+			return fmt.Errorf("connect: %w", err)
+		}
 	}
-	inject()
-	_ = p.lock.Unlock(p.ctx) // It may report the fault.
-	return p.awaitCleanup()
-}
-
-func (p *probe) acquireOnAllNodes() (err error) {
-	p.name = rand.Text() // An attempt that times out can leave its key behind.
-	p.lock, err = p.locker.TryLock(p.ctx, p.name, endlessTTL)
+	lock, err := p.locker.TryLock(p.ctx, p.name, endlessTTL)
 	if err != nil {
 		return err
 	}
-	if !p.awaitKeys(len(p.admins), cleanupTime/2) {
-		_ = p.lock.Unlock(p.ctx)
+	onAllNodes := p.awaitKeys(len(p.admins), cleanupTime)
+	inject()
+	_ = lock.Unlock(p.ctx) // It may report the fault.
+	if !onAllNodes {
 		return errors.New("a node did not grant the lock")
 	}
-	return nil
+	return p.awaitCleanup()
 }
 
 // failToAcquire opens the connections, injects the fault, and expects TryLock to fail.

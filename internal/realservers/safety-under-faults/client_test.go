@@ -33,6 +33,11 @@ type clientSpec struct {
 
 // newLocker returns a Locker that has its own connections.
 func (topo *topology) newLocker(t *testing.T, spec clientSpec, opts locks.Options) locks.Locker {
+	return spec.chapter.New(opts, topo.newNodes(t, spec)...)
+}
+
+// newNodes returns a client for each primary.
+func (topo *topology) newNodes(t *testing.T, spec clientSpec) []redis.UniversalClient {
 	var nodes []redis.UniversalClient
 	for _, s := range topo.primaries {
 		rdb := topo.newClient(s.Addr(), spec)
@@ -45,7 +50,7 @@ func (topo *topology) newLocker(t *testing.T, spec clientSpec, opts locks.Option
 			nodes = append(nodes, rdb)
 		}
 	}
-	return spec.chapter.New(opts, nodes...)
+	return nodes
 }
 
 func (topo *topology) newClient(addr string, spec clientSpec) redis.UniversalClient {

@@ -72,7 +72,11 @@ func startWorkload(t *testing.T, ch locks.Chapter, topo *topology) *workload {
 		w.clients = append(w.clients, &client{locker: w.newLocker(topo)})
 	}
 
-	err := testenv.RetryTimeouts(t.Context(), testenv.NodeTimeout, func() (err error) {
+	timeout := testenv.RequestTimeout
+	if ch.IsSmall {
+		timeout = testenv.NodeTimeout
+	}
+	err := testenv.RetryTimeouts(t.Context(), timeout, func() (err error) {
 		name := w.newLongHeldName() // An attempt that times out can leave its key behind.
 		w.longHeld, err = w.clients[0].locker.TryLock(t.Context(), name, endlessTTL)
 		return err
