@@ -10,8 +10,9 @@
 // declarations that were identical are copied. Add new declarations and edit the differing ones by
 // hand. Each lock is compared with its base, so fixing one difference can reveal the next.
 //
-// Code passes from lock to lock, as from 04 through 06 to 07, so 07 gets all the code that it shares
-// with 06. Before a file that is not committed is overwritten, it is saved under _sync-backup.
+// Code passes from lock to lock, as from 04 through 06 to 07. So in each file that 04 has, 07 gets
+// all the code that it shares with 06. An uncommitted file is saved under _sync-backup before it is
+// overwritten.
 package main
 
 import (
