@@ -122,24 +122,28 @@ func TestPartitionProlongsTheAcquire(t *testing.T) {
 			assert.Equal(f, want, f.elapsed())
 		}
 	}
+	withFiveDials, withOneDial := 25*time.Second, 5*time.Second
+	if beforeV924 { // Each of the command's four attempts dials again.
+		withFiveDials, withOneDial = 101*time.Second, 20*time.Second
+	}
 	t.Run("defaults", func(t *testing.T) {
-		forEach(t, chapters(3, 5), takes(time.Hour, 101*time.Second))
+		forEach(t, chapters(3, 5), takes(time.Hour, withFiveDials))
 	})
 	t.Run("deadline", func(t *testing.T) {
 		forEach(t, chapters(3, 5), takes(2*time.Second, 2*time.Second))
 	})
 	t.Run("DialerRetries", func(t *testing.T) {
 		oneDial := func(o *redis.Options) { o.DialerRetries = 1 }
-		forEach(t, chapters(3, 5), takes(time.Hour, 20*time.Second), oneDial)
+		forEach(t, chapters(3, 5), takes(time.Hour, withOneDial), oneDial)
 	})
 }
 
-// Redis is unreachable for 79 s of the wait, but its last reply was "busy".
+// Redis is unreachable for 24 s of the wait, but its last reply was "busy".
 func TestWaitThatEndsInAPartitionIsBusy(t *testing.T) {
 	forEach(t, chapters(3, 5), func(f *fixture) {
 		f.lockAsRival()
 		time.AfterFunc(time.Second, f.dropPackets)
-		err := f.Do(f.timeout(80*time.Second), name, ttl, f.mustNotRun)
+		err := f.Do(f.timeout(25*time.Second), name, ttl, f.mustNotRun)
 		assert.ErrorIs(f, err, f.chapter.ErrNotAcquired)
 	})
 }
@@ -209,7 +213,11 @@ func TestLockWithoutRetriesIsFragile(t *testing.T) {
 			time.AfterFunc(time.Millisecond, func() { f.silence(resp.Acquires, 1) })
 			err := f.Do(f.timeout(time.Second), name, ttl, f.mustNotRun)
 			assert.ErrorIs(f, err, os.ErrDeadlineExceeded)
-			assert.NotErrorIs(f, err, f.chapter.ErrNotAcquired)
+			if beforeV924 {
+				assert.NotErrorIs(f, err, f.chapter.ErrNotAcquired)
+			} else { // It is ErrBusy too, unless the socket's timer fires before the context's.
+				assert.ErrorIs(f, err, context.DeadlineExceeded)
+			}
 		}, noRetries, contextTimeoutEnabled)
 	})
 }
@@ -225,7 +233,7 @@ func TestAutoPipelineIgnoresDeadlines(t *testing.T) {
 		forEach(t, chapters(3, 5), func(f *fixture) {
 			f.dropPackets()
 			assert.Error(f, pipelined(f).Do(f.timeout(2*time.Second), name, ttl, f.mustNotRun))
-			assert.Greater(f, f.Now(), time.Minute)
+			assert.Greater(f, f.Now(), 50*time.Second)
 		})
 	})
 	t.Run("release", func(t *testing.T) {
@@ -235,7 +243,7 @@ func TestAutoPipelineIgnoresDeadlines(t *testing.T) {
 				return nil
 			})
 			assert.ErrorIs(f, err, f.chapter.ErrLockLost)
-			assert.Greater(f, f.Now(), time.Minute)
+			assert.Greater(f, f.Now(), 50*time.Second)
 		})
 	})
 }

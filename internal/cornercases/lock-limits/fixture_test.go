@@ -1,6 +1,6 @@
 // Package limits_test shows the limits of the chapters' lock.go files, in virtual time and with
-// go-redis's default timeouts and retries. The table in docs/lifting.md quotes its figures, so
-// change the two together.
+// the default timeouts and retries of go-redis v9.22 or later. The table in docs/lifting.md quotes
+// its figures, so change the two together.
 package limits_test
 
 import (
@@ -29,6 +29,8 @@ const (
 )
 
 var ctx = context.Background()
+
+var beforeV924 = redis.Version() < "9.24"
 
 func TestMain(m *testing.M) { testenv.Main(m) }
 
@@ -80,12 +82,35 @@ func defaultBackoff(o *redis.Options) { o.MinRetryBackoff, o.MaxRetryBackoff = 0
 
 // connect adds a process with a go-redis client for each node.
 func (f *fixture) connect(process string, opts ...option) (*sim.Client, []redis.UniversalClient) {
+	var hooks []dialHook
+	moveDialerToHook := func(o *redis.Options) {
+		hooks = append(hooks, o.Dialer)
+		o.Dialer = nil
+		o.Network = "simulated" // so that the default dialer cannot reach a real server
+	}
+	opts = append(opts, moveDialerToHook)
+
 	client := f.AddClient(process, f.Nodes()[0], opts...)
 	rdbs := []redis.UniversalClient{client.Redis()}
 	for _, node := range f.Nodes()[1:] {
 		rdbs = append(rdbs, client.Connect(node, opts...))
 	}
+	for i, rdb := range rdbs {
+		rdb.AddHook(hooks[i])
+	}
 	return client, rdbs
+}
+
+// dialHook connects a client to the simulator. A custom Dialer would change the results, because
+// it makes go-redis v9.24 retry a command whose dials have all failed.
+type dialHook redis.DialHook
+
+func (h dialHook) DialHook(redis.DialHook) redis.DialHook { return redis.DialHook(h) }
+
+func (dialHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return next }
+
+func (dialHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
 }
 
 // mustLock acquires the lock for A.

@@ -71,6 +71,22 @@ func TestPauseEndsInErrLost(t *testing.T) {
 	})
 }
 
+// While A's machine sleeps, its monotonic clock stops. To A, that looks like a jump of Redis's.
+func TestSleepIsNoticedAtTheNextRenewal(t *testing.T) {
+	forEach(t, chapters(4, 7), func(f *fixture) {
+		err := f.Do(ctx, name, ttl, func(workCtx context.Context) error {
+			for _, node := range f.Nodes() {
+				node.JumpClock(time.Hour)
+			}
+			f.lockAsRival()
+			<-workCtx.Done()
+			assert.Equal(f, ttl/3, f.elapsed())
+			return nil
+		})
+		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+	})
+}
+
 // A renewal is sent after a third of the TTL, and each silent connection then costs 5 s.
 func TestSilentRenewalUsesUpTheLease(t *testing.T) {
 	for _, tt := range []struct {

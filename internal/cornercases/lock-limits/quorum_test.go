@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 )
 
@@ -57,6 +58,28 @@ func TestBareMajorityIsLostByOneFailedRenewal(t *testing.T) {
 			return nil
 		})
 		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+	})
+}
+
+// N3 hangs, so every round takes 250 ms. Chapter 07's acquire has two rounds.
+func TestHungNodeUsesUpAShortLease(t *testing.T) {
+	t.Run("too short", func(t *testing.T) {
+		forEach(t, chapters(6, 7), func(f *fixture) {
+			f.Nodes()[2].Hang()
+			err := f.Do(ctx, name, 700*time.Millisecond, workForAMinute)
+			assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+		})
+	})
+	t.Run("the minimum also survives a failed renewal", func(t *testing.T) {
+		minTTL := map[string]time.Duration{
+			"06": 2500 * time.Millisecond,
+			"07": 3500 * time.Millisecond,
+		}
+		forEach(t, chapters(6, 7), func(f *fixture) {
+			f.Nodes()[2].Hang()
+			f.silence(resp.Extends, 2)
+			assert.NoError(f, f.Do(ctx, name, minTTL[f.chapter.Number()], workForAMinute))
+		})
 	})
 }
 

@@ -34,7 +34,25 @@ func TestUnconfirmedReleaseIsErrLost(t *testing.T) {
 	})
 }
 
-// Without a timeout, each of go-redis's retries would dial five times, for 5 s each.
+// go-redis dials five times, 100 ms apart. Before v9.24, it did that in each of its four attempts.
+func TestBriefRestartFailsARelease(t *testing.T) {
+	downtime := 500 * time.Millisecond
+	if beforeV924 {
+		downtime = 2 * time.Second
+	}
+	forEach(t, chapters(3, 5), func(f *fixture) {
+		err := f.Do(ctx, name, ttl, func(context.Context) error {
+			f.Nodes()[0].Crash()
+			time.AfterFunc(downtime, f.Nodes()[0].Restart)
+			return nil
+		})
+		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+		f.AdvanceTo(downtime + time.Second)
+		assert.Equal(f, 1, f.keys())
+	})
+}
+
+// Without a timeout, go-redis would dial at least five times, for 5 s each.
 func TestReleaseInAPartitionEndsAfter20Seconds(t *testing.T) {
 	forEach(t, chapters(1, 5), func(f *fixture) {
 		ctx, shutDown := context.WithCancel(ctx)
