@@ -74,10 +74,13 @@ func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
 		return
 	}
 	assert.Empty(t, term.TooWide(report))
-	rejection := rejectionParts.FindStringSubmatch(strings.Join(strings.Fields(report), " "))
+	unwrapped := strings.Join(strings.Fields(report), " ")
+	rejection := rejectionParts.FindStringSubmatch(unwrapped)
 	require.NotNil(t, rejection, "the report lacks a requirement, a symptom or a cause")
 	assert.Contains(t, rejection[1], c.failure)
 	assert.Contains(t, rejection[2], causes[c.name])
+	assert.Contains(t, unwrapped, strings.TrimSuffix(rejection[1], ".")+" ... FAILED",
+		"the list and the report must blame the same requirement")
 }
 
 // A mistake quotes lock.go, so a change there can make it stale.

@@ -6,6 +6,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 
@@ -33,11 +34,16 @@ func Test(t *testing.T, solution Solution) {
 	for i, r := range requirements {
 		// Printed first, so that if the solution crashes, the output shows which requirement it was.
 		fmt.Print(progress(i+1, len(requirements), r.statement))
-		if report := r.check(t); report != "" {
+		report, leak := r.check(t)
+		if report != "" {
 			fmt.Printf("FAILED\n\n%s", report)
 			t.FailNow()
 		}
 		fmt.Println("ok")
+		if leak != "" {
+			fmt.Printf("\n%s ... FAILED\n\n%s", noLeak, leak)
+			t.FailNow()
+		}
 	}
 }
 
@@ -45,14 +51,15 @@ func Test(t *testing.T, solution Solution) {
 const maxFaultPosition = 12
 
 // check runs the scenario with its fault at the first command, then at the second, and so on until
-// the fault no longer fires. It returns the report of the first violation, or "".
-func (r requirement) check(t *testing.T) string {
+// the fault no longer fires. It describes the first violation and the first leak, if any.
+func (r requirement) check(t *testing.T) (report, leak string) {
 	for position := 1; position <= maxFaultPosition; position++ {
 		tr := &trial{statement: r.statement, faultPosition: position}
 		tr.run(t, r.scenario)
+		leak = cmp.Or(leak, tr.leak)
 		if tr.report != "" || !tr.faultFired.Load() {
-			return tr.report
+			return tr.report, leak
 		}
 	}
-	return ""
+	return "", leak
 }

@@ -124,9 +124,9 @@ func TestStandaloneExercisesCanBeSolved(t *testing.T) {
 func expectAccepted(t *testing.T, solutions ...Solution) {
 	for _, solution := range solutions {
 		for _, r := range solution.requirements() {
-			if report := r.check(t); report != "" {
-				t.Errorf("%T: %s\n%s", solution, r.statement, report)
-			}
+			report, leak := r.check(t)
+			assert.Empty(t, report, "%T: %s", solution, r.statement)
+			assert.Empty(t, leak, "%T: %s", solution, r.statement)
 		}
 	}
 }

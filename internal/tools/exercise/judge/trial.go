@@ -32,6 +32,7 @@ type trial struct {
 	faultPosition int // which command the fault hits, counted from 1
 	faultFired    atomic.Bool
 	report        string // describes the violation, if there was one
+	leak          string // describes a leaked goroutine, if there was no violation
 }
 
 func (tr *trial) run(t *testing.T, scenario func(*trial)) {
@@ -53,6 +54,9 @@ func (tr *trial) run(t *testing.T, scenario func(*trial)) {
 	})
 }
 
+// noLeak is a requirement of every scenario.
+const noLeak = "No goroutine is leaked"
+
 // recoverLeak handles the panic with which synctest reports goroutines that outlive a scenario.
 func (tr *trial) recoverLeak() {
 	value := recover()
@@ -63,10 +67,10 @@ func (tr *trial) recoverLeak() {
 		panic(value)
 	}
 	if tr.report == "" {
-		tr.statement = "No goroutine is leaked"
+		tr.statement = noLeak
 		tr.suspect("A goroutine sends to an unbuffered channel that nobody reads any more, or a " +
 			"loop does not watch its context.")
-		tr.report = tr.describe("A goroutine is still waiting a minute after its context was " +
+		tr.leak = tr.describe("A goroutine is still waiting a minute after its context was " +
 			"cancelled.")
 	}
 }
