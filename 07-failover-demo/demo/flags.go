@@ -38,7 +38,8 @@ func parseFlags(args []string, help io.Writer) (options, error) {
 	flags.StringVar(&opts.metricsAddr, "metrics", "",
 		"serve Prometheus metrics at this `address`, such as :9101")
 	flags.StringVar(&opts.recordFile, "record", "",
-		"write the output between the demo markers of this Markdown `file`")
+		"write a summary between the demo markers of this Markdown `file`,\nand the output to "+
+			transcriptFile+" beside it")
 
 	switch err := flags.Parse(args); {
 	case errors.Is(err, flag.ErrHelp):

@@ -25,6 +25,21 @@ func TestRecordKeepsConcurrentEdits(t *testing.T) {
 	page, err := os.ReadFile(file)
 	require.NoError(t, err)
 	require.Regexp(t,
-		`(?s)^an edit\n<!-- demo -->\nRecorded on .*Act 1: .*<!-- /demo -->\nanother\n$`,
+		`(?s)^an edit\n<!-- demo -->\nRecorded on .*<!-- /demo -->\nanother\n$`,
 		string(page))
+}
+
+func TestRecordMovesTheDetailsToTheTranscript(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("README.md", []byte(recordBegin+recordEnd), 0o644))
+	require.NoError(t, newEmbeddedDemo(t, actNoFault, "03").record(t.Context(), "README.md"))
+
+	page, err := os.ReadFile("README.md")
+	require.NoError(t, err)
+	require.Regexp(t, `\n +03\n1 no fault +safe\n`, string(page))
+	require.NotContains(t, string(page), "holders")
+
+	transcript, err := os.ReadFile(transcriptFile)
+	require.NoError(t, err)
+	require.Regexp(t, `Act 1: no fault\n.*holders.*\n  03-safe-release +100  safe`, string(transcript))
 }
