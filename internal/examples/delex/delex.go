@@ -1,4 +1,5 @@
-// Package delex releases a lock with DELEX instead of a Lua script, as shown in docs/lifting.md.
+// Package delex releases a lock with DELEX instead of a Lua script, as shown in
+// docs/lifting-production.md.
 package delex
 
 import (

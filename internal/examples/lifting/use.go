@@ -1,4 +1,5 @@
-// Package lifting shows how an application uses and tests a copied lock. See docs/lifting.md.
+// Package lifting shows how an application uses and tests a copied lock. See docs/lifting.md and
+// docs/lifting-production.md.
 package lifting
 
 import (
