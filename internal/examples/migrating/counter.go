@@ -29,7 +29,7 @@ return 1`
 func carryOver(
 	ctx context.Context, nodes []redis.UniversalClient, from, to *lock.Locker, name string,
 ) (err error) {
-	// A fresh token is larger than every earlier one, even if the nodes' counters differ.
+	// A fresh fence is larger than every earlier one, even if the nodes' counters differ.
 	held, err := from.TryLock(ctx, name, 30*time.Second)
 	if err != nil {
 		return fmt.Errorf("acquire %q with the old locker: %w", name, err)
