@@ -29,7 +29,7 @@ func TestFillBlocksReplacesOnlyMeasuredBlocks(t *testing.T) {
 }
 
 func TestPageHasABlockForEveryTable(t *testing.T) {
-	want := []string{"machine", "headline"}
+	want := []string{"machine"}
 	for _, b := range benchmarks {
 		want = append(want, b.name)
 	}
@@ -40,4 +40,8 @@ func TestPageHasABlockForEveryTable(t *testing.T) {
 		got = append(got, match[generatedBlock.SubexpIndex("name")])
 	}
 	assert.ElementsMatch(t, want, got)
+
+	frontPage, err := os.ReadFile("../../README.md")
+	require.NoError(t, err)
+	assert.Contains(t, generatedBlock.FindString(string(frontPage)), "bench:headline")
 }
