@@ -43,3 +43,11 @@ func TestRecordMovesTheDetailsToTheTranscript(t *testing.T) {
 	require.NoError(t, err)
 	require.Regexp(t, `Act 1: no fault\n.*holders.*\n  03-safe-release +100  safe`, string(transcript))
 }
+
+func TestPageSummarizesItsTranscript(t *testing.T) {
+	page, err := os.ReadFile("README.md")
+	require.NoError(t, err)
+	transcript, err := os.ReadFile(transcriptFile)
+	require.NoError(t, err)
+	require.Contains(t, string(page), "```text\n"+summarize(string(transcript))+"```")
+}
