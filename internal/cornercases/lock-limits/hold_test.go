@@ -72,18 +72,25 @@ func TestPauseEndsInErrLost(t *testing.T) {
 }
 
 // While A's machine sleeps, its monotonic clock stops. To A, that looks like a jump of Redis's.
-func TestSleepIsNoticedAtTheNextRenewal(t *testing.T) {
-	forEach(t, chapters(4, 7), func(f *fixture) {
-		err := f.Do(ctx, name, ttl, func(workCtx context.Context) error {
-			for _, node := range f.Nodes() {
-				node.JumpClock(time.Hour)
-			}
-			f.lockAsRival()
-			<-workCtx.Done()
-			assert.Equal(f, ttl/3, f.elapsed())
-			return nil
-		})
-		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+func TestSleepIsNoticedLate(t *testing.T) {
+	overlaps := func(silentRenewals int, want time.Duration) func(*fixture) {
+		return func(f *fixture) {
+			f.silence(resp.Extends, silentRenewals)
+			err := f.Do(ctx, name, ttl, func(workCtx context.Context) error {
+				for _, node := range f.Nodes() {
+					node.JumpClock(time.Hour)
+				}
+				f.lockAsRival()
+				<-workCtx.Done()
+				assert.Equal(f, want, f.elapsed())
+				return nil
+			})
+			assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+		}
+	}
+	t.Run("Redis replies", func(t *testing.T) { forEach(t, chapters(4, 7), overlaps(0, ttl/3)) })
+	t.Run("no reply", func(t *testing.T) {
+		forEach(t, chapters(4, 7), overlaps(100, 29*time.Second))
 	})
 }
 

@@ -70,15 +70,15 @@ func TestHungNodeUsesUpAShortLease(t *testing.T) {
 			assert.ErrorIs(f, err, f.chapter.ErrLockLost)
 		})
 	})
-	t.Run("the minimum also survives a failed renewal", func(t *testing.T) {
-		minTTL := map[string]time.Duration{
+	t.Run("the recommended TTL also survives a failed renewal", func(t *testing.T) {
+		recommended := map[string]time.Duration{
 			"06": 2500 * time.Millisecond,
 			"07": 3500 * time.Millisecond,
 		}
 		forEach(t, chapters(6, 7), func(f *fixture) {
 			f.Nodes()[2].Hang()
 			f.silence(resp.Extends, 2)
-			assert.NoError(f, f.Do(ctx, name, minTTL[f.chapter.Number()], workForAMinute))
+			assert.NoError(f, f.Do(ctx, name, recommended[f.chapter.Number()], workForAMinute))
 		})
 	})
 }
