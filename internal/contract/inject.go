@@ -119,12 +119,17 @@ func (c *client) beforeCommand(f func(context.Context)) {
 // countInFlight returns a live count of the commands that go-redis has not finished.
 func (c *client) countInFlight() *atomic.Int32 {
 	var inFlight atomic.Int32
-	c.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+	c.addHook(inFlightHook(&inFlight))
+	return &inFlight
+}
+
+// inFlightHook returns a hook that counts each command until go-redis has finished it.
+func inFlightHook(inFlight *atomic.Int32) sim.HookFunc {
+	return func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 		inFlight.Add(1)
 		defer inFlight.Add(-1)
 		return next(ctx, cmd)
-	})
-	return &inFlight
+	}
 }
 
 // addLatency delays every command by d of virtual time.

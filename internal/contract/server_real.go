@@ -1,10 +1,12 @@
 package contract
 
 import (
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/redistest"
@@ -16,7 +18,7 @@ type realServer struct {
 	*redistest.Server
 	t     *testing.T
 	admin *redis.Client // bypasses the proxies
-	links []realLink
+	links []*realLink
 }
 
 // realServer returns the server of a case that runs only on realRedis.
@@ -40,7 +42,8 @@ func resetServer(t *testing.T, process *redistest.Server) *realServer {
 func (s *realServer) Connect(_ string, opts ...redisOption) link {
 	proxy := redistest.NewProxy(s.t, s.Addr())
 	opts = append([]redisOption{fastRetries}, opts...)
-	link := realLink{proxy, proxy.Client(s.t, opts...)}
+	link := &realLink{Proxy: proxy, t: s.t, rdb: proxy.Client(s.t, opts...)}
+	link.rdb.AddHook(inFlightHook(&link.inFlight))
 	s.links = append(s.links, link)
 	return link
 }
@@ -63,6 +66,13 @@ func (s *realServer) ExhaustMemory()       { s.admin.ConfigSet(ctx, "maxmemory",
 func (s *realServer) RestoreMemory()       { s.admin.ConfigSet(ctx, "maxmemory", "0") }
 func (s *realServer) Slack() time.Duration { return 5 * time.Second }
 
+func (s *realServer) Restart() {
+	for _, link := range s.links {
+		link.awaitIdle()
+	}
+	s.Server.Restart()
+}
+
 func (s *realServer) RestartEmpty() {
 	s.Restart()
 	s.admin.FlushAll(ctx)
@@ -74,24 +84,31 @@ func (s *realServer) FailCommands(reply string) {
 	}
 }
 
-// Recover first lets the commands in flight fail, because a call that has abandoned one counts as
-// not executed.
 func (s *realServer) Recover() {
 	for _, link := range s.links {
-		eventually(link.idle)
+		link.awaitIdle()
 		link.Recover()
 	}
 }
 
 type realLink struct {
 	*redistest.Proxy
-	rdb *redis.Client
+	t        *testing.T
+	rdb      *redis.Client
+	inFlight atomic.Int32
 }
 
-func (l realLink) Redis() redis.UniversalClient            { return l.rdb }
-func (l realLink) DeliverLate(m resp.Match) delayedCommand { return l.Proxy.DeliverLate(m) }
+func (l *realLink) Redis() redis.UniversalClient            { return l.rdb }
+func (l *realLink) DeliverLate(m resp.Match) delayedCommand { return l.Proxy.DeliverLate(m) }
 
-func (l realLink) idle() bool {
-	stats := l.rdb.PoolStats()
-	return stats.IdleConns == stats.TotalConns
+func (l *realLink) Heal() {
+	l.awaitIdle()
+	l.Proxy.Heal()
+}
+
+// awaitIdle lets the commands in flight fail before a fault ends. A call that times out abandons
+// its last command, which could otherwise reach Redis and change the result of the next call.
+func (l *realLink) awaitIdle() {
+	idle := func() bool { return l.inFlight.Load() == 0 }
+	assert.True(l.t, eventually(idle), "a command is still in flight")
 }
