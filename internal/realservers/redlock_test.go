@@ -109,11 +109,24 @@ func TestRedlockRollbackOutlivesTheCaller(t *testing.T) {
 	defer cancel()
 	_, err := f.TryLock(short, "order:1", ttl)
 	require.ErrorIs(t, err, context.DeadlineExceeded)
-	awaitEmpty(t, f.servers[3:]...)
+	awaitRollback(t, f.servers[3:]...)
 	for _, server := range f.servers[:3] {
 		server.Resume()
 	}
-	awaitEmpty(t, f.servers...)
+	awaitRollback(t, f.servers...)
+}
+
+// awaitRollback waits until each server has deleted its key. An empty server alone proves nothing,
+// because the acquire may not have arrived yet.
+func awaitRollback(t *testing.T, servers ...*redistest.Server) {
+	t.Helper()
+	for i, server := range servers {
+		admin := server.Client(t)
+		require.Eventually(t, func() bool {
+			return strings.Contains(admin.Info(ctx, "commandstats").Val(), "cmdstat_del:")
+		}, waitTimeout, pollInterval, "server %d", i+1)
+	}
+	awaitEmpty(t, servers...)
 }
 
 // Two clients that start at the same instant both acquire, one after the other.
