@@ -70,10 +70,21 @@ func TestMetricsMatchTheServer(t *testing.T) {
 	// A renewal that raced with Unlock may still be in flight, and will find the key gone.
 	var got samples
 	var calls map[string]int
-	require.Eventually(t, func() bool {
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		got = scrape(t, m)
 		calls = commandStats(t, server)
-		return calls["pexpire"] == got.commands("extend", "done")+got.commands("extend", "gone")
+		renewals := got.commands("extend", "done") + got.commands("extend", "gone")
+		assert.Equal(c, calls["pexpire"], renewals)
+
+		proxied := map[string]int{}
+		for _, script := range proxy.Requests() {
+			proxied[script]++
+		}
+		for _, script := range []string{"acquire", "extend", "release"} {
+			unsent := got.commands(script, "cancelled")
+			counted := got.sum("commands_total", "command="+script)
+			assert.EqualValues(c, proxied[script]+unsent, counted, script)
+		}
 	}, waitFor, tick)
 
 	// Every acquire script runs SET, and also PTTL if the lock is busy.
@@ -81,14 +92,6 @@ func TestMetricsMatchTheServer(t *testing.T) {
 	assert.Equal(t, calls["set"], acquired+busy)
 	assert.Equal(t, calls["pttl"], busy)
 	assert.Equal(t, calls["del"], got.commands("release", "done"))
-	proxied := map[string]int{}
-	for _, script := range proxy.Requests() {
-		proxied[script]++
-	}
-	for _, script := range []string{"acquire", "extend", "release"} {
-		unsent := got.commands(script, "cancelled")
-		assert.EqualValues(t, proxied[script]+unsent, got.sum("commands_total", "command="+script))
-	}
 
 	assert.EqualValues(t, calls["set"]-calls["pttl"], got.sum("attempts_total", "outcome=acquired"))
 	assert.EqualValues(t, calls["del"], got.sum("unlocks_total", "outcome=released"))

@@ -68,8 +68,9 @@ func testHungServer(t *testing.T, wantErr error, newContext func() context.Conte
 	}, 10*time.Second, pollInterval)
 	require.NoError(t, released.Unlock(ctx), "the abandoned Unlock succeeded")
 	require.NoError(t, kept.Context().Err())
+	deadline := kept.Until() // before PTTL, because the abandoned Extend may still raise both
 	remaining := admin.PTTL(ctx, "lock:kept").Val()
-	require.Greater(t, remaining, time.Until(kept.Until()))
+	require.Greater(t, remaining, time.Until(deadline))
 	require.LessOrEqual(t, remaining, time.Minute)
 	require.NoError(t, kept.Unlock(ctx))
 }
