@@ -233,6 +233,18 @@ func TestLateReplyIsAnError(t *testing.T) {
 	})
 }
 
+func TestRenewSetsTheTTL(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		_, _, err := watchdog.Acquire(t.Context(), rdb, key, "A", ttl)
+		require.NoError(t, err)
+
+		renewed, err := watchdog.Renew(t.Context(), rdb, key, "A", time.Minute)
+		require.NoError(t, err)
+		assert.True(t, renewed)
+		assert.Equal(t, time.Minute, server.TTL(key))
+	})
+}
+
 func TestRenewLeavesAnotherClientsLockAlone(t *testing.T) {
 	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
 		_, _, err := watchdog.Acquire(t.Context(), rdb, key, "B", ttl)

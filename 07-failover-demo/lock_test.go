@@ -243,6 +243,20 @@ func TestLateReplyIsAnError(t *testing.T) {
 	})
 }
 
+func TestRenewSetsTheTTL(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		_, _, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
+		require.NoError(t, err)
+
+		renewed, err := failover.Renew(t.Context(), nodes, key, "A", time.Minute)
+		require.NoError(t, err)
+		assert.True(t, renewed)
+		for _, server := range servers {
+			assert.Equal(t, time.Minute, server.TTL(key))
+		}
+	})
+}
+
 func TestRenewLeavesAnotherClientsLockAlone(t *testing.T) {
 	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
 		_, _, err := failover.Acquire(t.Context(), nodes, key, "B", ttl)
@@ -359,15 +373,19 @@ func TestDeadlineCountsFromWhenTheRenewalWasSent(t *testing.T) {
 func TestWorkIsCancelledBeforeTheRelease(t *testing.T) {
 	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
 		var workCtx context.Context
-		intercept(t, nodes[0], "-- release", func(send func() error) error {
-			assert.ErrorIs(t, workCtx.Err(), context.Canceled)
-			return send()
-		})
-		err := failover.Do(t.Context(), nodes, name, ttl, func(ctx context.Context, _ int64) error {
+		work := func(ctx context.Context, _ int64) error {
 			workCtx = ctx
 			return nil
-		})
-		assert.NoError(t, err)
+		}
+		for _, rdb := range nodes {
+			intercept(t, rdb, "-- release", func(send func() error) error {
+				assert.ErrorIs(t, workCtx.Err(), context.Canceled)
+				return send()
+			})
+		}
+		for range 20 { // A cancellation that merely races with the release would sometimes win.
+			require.NoError(t, failover.Do(t.Context(), nodes, name, ttl, work))
+		}
 	})
 }
 
@@ -412,6 +430,30 @@ func TestMinorityIsReleasedAgain(t *testing.T) {
 		_, acquired, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
 		require.NoError(t, err)
 		assert.False(t, acquired)
+		assert.False(t, servers[2].Exists(key))
+	})
+}
+
+// The release must follow the slow node's reply, or it could overtake the acquire.
+func TestMinorityIsReleasedAfterCancellation(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		require.NoError(t, servers[0].Set(key, "B"))
+		require.NoError(t, servers[1].Set(key, "B"))
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		const delay = 100 * time.Millisecond
+		intercept(t, nodes[2], "-- acquire", func(send func() error) error {
+			cancel()
+			time.Sleep(delay)
+			return send()
+		})
+
+		start := time.Now()
+		_, acquired, err := failover.Acquire(ctx, nodes, key, "A", ttl)
+		assert.NoError(t, err)
+		assert.False(t, acquired)
+		assert.Equal(t, delay, time.Since(start), "Acquire waits for the slow node")
+		time.Sleep(2 * delay) // for any command that is still in flight
 		assert.False(t, servers[2].Exists(key))
 	})
 }
