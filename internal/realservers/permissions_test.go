@@ -2,7 +2,6 @@ package realservers_test
 
 import (
 	"crypto/rand"
-	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -12,8 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	failover "example.com/redislock/07-failover-demo"
-	guarded "example.com/redislock/07-failover-demo/production"
+	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/docs/production"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
@@ -48,14 +46,9 @@ func TestDocumentedACLRulesAreSufficientForGuard(t *testing.T) {
 	t.Parallel()
 	rdb := restrictedClient(t, startWithUser(t, production.GuardRules))
 
-	guard := guarded.NewGuard(rdb)
+	guard := failover.NewGuard(rdb)
 	require.NoError(t, guard.Write(ctx, "stock", "100", 1))
 	_, err := guard.Read(ctx, "stock", 2)
-	require.NoError(t, err)
-
-	_, err = failover.Write(ctx, rdb, "price", "100", 1)
-	require.NoError(t, err)
-	_, err = failover.Read(ctx, rdb, "price", 2)
 	require.NoError(t, err)
 }
 
@@ -88,9 +81,13 @@ func documentedRules(ch locks.Chapter) string {
 	}
 }
 
+// database is not the default, so that the clients need permission to select it.
+const database = 1
+
 // startWithUser starts a server that has the user shop, and returns an unrestricted client.
 func startWithUser(t *testing.T, rules string) *redis.Client {
-	admin := redistest.Start(t).Client(t)
+	admin := redis.NewClient(&redis.Options{Addr: redistest.Start(t).Addr(), DB: database})
+	t.Cleanup(func() { _ = admin.Close() })
 	rules = "on >pw " + rules + " " + production.OptionRules
 	require.NoError(t, admin.ACLSetUser(ctx, "shop", strings.Fields(rules)...).Err())
 	return admin
@@ -110,7 +107,7 @@ func testPermissions(t *testing.T, ch locks.Chapter, admins []*redis.Client) {
 	for _, admin := range admins {
 		// The holder alone sends fewer commands, so the waiter must have been refused and retried.
 		retrying := func() bool {
-			return callCount(admin, "eval") > 5 || callCount(admin, "set") > 5
+			return redistest.CallCount(admin, "eval") > 5 || redistest.CallCount(admin, "set") > 5
 		}
 		require.Eventually(t, retrying, waitTimeout, pollInterval)
 	}
@@ -143,14 +140,9 @@ func restrictedLocker(t *testing.T, ch locks.Chapter, admins []*redis.Client) lo
 
 func restrictedClient(t *testing.T, admin *redis.Client) *redis.Client {
 	rdb := redis.NewClient(&redis.Options{
-		Addr: admin.Options().Addr, Username: "shop", Password: "pw", DB: 1, ClientName: "shop",
+		Addr: admin.Options().Addr, DB: database,
+		Username: "shop", Password: "pw", ClientName: "shop",
 	})
 	t.Cleanup(func() { _ = rdb.Close() })
 	return rdb
-}
-
-// callCount returns how often the server has executed a command.
-func callCount(rdb *redis.Client, command string) (calls int) {
-	_, _ = fmt.Sscanf(redistest.Info(rdb, "cmdstat_"+command), "calls=%d", &calls) // absent if 0
-	return calls
 }

@@ -3,6 +3,7 @@ package redistest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -164,4 +165,10 @@ func Info(c redis.Cmdable, field string) string {
 	_, rest, _ := strings.Cut(c.Info(context.Background(), "all").Val(), "\n"+field+":")
 	value, _, _ := strings.Cut(rest, "\r")
 	return value
+}
+
+// CallCount returns how often the server has executed a command, whose name is in lower case.
+func CallCount(rdb *redis.Client, command string) (calls int) {
+	_, _ = fmt.Sscanf(Info(rdb, "cmdstat_"+command), "calls=%d", &calls) // absent if 0
+	return calls
 }
