@@ -25,8 +25,7 @@ func TestQueueWorksOnACluster(t *testing.T) {
 	})
 	t.Run("handoff", func(t *testing.T) {
 		held := mustLock(t, locker)
-		waiter := startWaiter(t, locker)
-		awaitQueueLength(t, cluster.Primary.Client(t), 1)
+		waiter := startSubscribedWaiter(t, cluster.Primary.Client(t), fair.New(rdb, rarePolling))
 		require.Less(t, handOff(t, held, waiter), slack)
 	})
 	t.Run("release during a slot migration", func(t *testing.T) {

@@ -52,7 +52,11 @@ func TestWaitersSurviveSentinelFailover(t *testing.T) {
 	// go-redis repeats its last dial error for up to a second.
 	reconnected := func() bool { return rdb.Ping(ctx).Err() == nil }
 	require.Eventually(t, reconnected, waitTimeout, pollInterval)
-	extend := func() error { return held.Extend(ctx, longTime) }
+	extend := func() error {
+		err := held.Extend(ctx, longTime)
+		require.NotErrorIs(t, err, fair.ErrNotHeld) // A loss is final, however slow.
+		return err
+	}
 	require.NoError(t, testenv.RetryTimeouts(ctx, testenv.RequestTimeout, extend))
 	awaitQueueLength(t, replica, waiters)
 

@@ -23,6 +23,7 @@ func mustLock[K unlocker](t *testing.T, l locker[K]) K {
 	t.Helper()
 	lock, err := l.Lock(t.Context(), lockName, ttl)
 	require.NoError(t, err)
+	t.Cleanup(func() { _ = lock.Unlock(ctx) }) // or a failed subtest would block the next
 	return lock
 }
 
@@ -33,7 +34,9 @@ func startWaiter[K unlocker](t *testing.T, l locker[K]) <-chan time.Time {
 	var wg sync.WaitGroup
 	t.Cleanup(wg.Wait)
 	wg.Go(func() {
-		lock, err := l.Lock(t.Context(), lockName, ttl)
+		waiting, cancel := context.WithTimeout(t.Context(), waitTimeout)
+		defer cancel()
+		lock, err := l.Lock(waiting, lockName, ttl)
 		acquired := time.Now()
 		if assert.NoError(t, err) {
 			assert.NoError(t, lock.Unlock(ctx))

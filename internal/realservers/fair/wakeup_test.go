@@ -14,18 +14,31 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-// rarePolling makes a waiter depend on its wake-up: it would not retry before the key expires.
-var rarePolling = fair.WithBackoff(time.Minute, time.Minute)
+// rarePolling rules out a waiter's fallbacks: it polls only after half a minute, and its queue
+// entry lasts for minutes. It still retries an error quickly.
+var rarePolling = fair.WithBackoff(10*time.Millisecond, time.Minute)
+
+// startSubscribedWaiter is like startWaiter, but returns only after the waiter's second attempt.
+// Subscribing causes that attempt, which could otherwise pass for a wake-up or a poll.
+func startSubscribedWaiter(t *testing.T, admin *redis.Client, l *fair.Locker) <-chan time.Time {
+	t.Helper()
+	before := redistest.CallCount(admin, "eval")
+	waiter := startWaiter(t, l)
+	awaitSubscription(t, admin)
+	retried := func() bool { return redistest.CallCount(admin, "eval") >= before+2 }
+	require.Eventually(t, retried, waitTimeout, pollInterval)
+	return waiter
+}
 
 // The subscription breaks just before the release. The waiter acquires on its next retry.
 func TestWaiterPollsAfterLosingItsSubscription(t *testing.T) {
 	server := redistest.Start(t)
 	admin := server.Client(t)
 	held := mustLock(t, fair.New(server.Client(t)))
-	waiter := startWaiter(t, fair.New(server.Client(t)))
-	awaitQueueLength(t, admin, 1)
-	awaitSubscription(t, admin)
+	waiter := startSubscribedWaiter(t, admin, fair.New(server.Client(t)))
 
+	// Prevent a new subscription, which would wake the waiter.
+	require.NoError(t, admin.ACLSetUser(ctx, "default", "-subscribe").Err())
 	require.EqualValues(t, 1, admin.ClientKillByFilter(ctx, "TYPE", "pubsub").Val())
 
 	require.Less(t, handOff(t, held, waiter), maxBackoff+slack)
@@ -35,9 +48,7 @@ func TestReleaseWakesAWaiterOfTheSameClient(t *testing.T) {
 	server := redistest.Start(t)
 	admin, rdb := server.Client(t), server.Client(t)
 	held := mustLock(t, fair.New(rdb))
-	waiter := startWaiter(t, fair.New(rdb, rarePolling))
-	awaitQueueLength(t, admin, 1)
-	awaitSubscription(t, admin)
+	waiter := startSubscribedWaiter(t, admin, fair.New(rdb, rarePolling))
 
 	require.Less(t, handOff(t, held, waiter), slack)
 }
@@ -80,7 +91,7 @@ func TestWaitersOfOneClientShareASubscription(t *testing.T) {
 	for i := range waiters {
 		name := fmt.Sprint("order:", i)
 		require.NoError(t, admin.Set(ctx, "lock:"+name, "other", time.Minute).Err())
-		wg.Go(func() { _, _ = fair.New(rdb).Lock(waiting, name, ttl) })
+		wg.Go(func() { _, _ = fair.New(rdb, rarePolling).Lock(waiting, name, ttl) })
 	}
 	allQueued := func() bool { return countQueues(admin) == waiters }
 	require.Eventually(t, allQueued, waitTimeout, pollInterval)
@@ -90,5 +101,5 @@ func TestWaitersOfOneClientShareASubscription(t *testing.T) {
 	cancel()
 	wg.Wait()
 	allLeft := func() bool { return countQueues(admin) == 0 }
-	require.Eventually(t, allLeft, 2*time.Second+slack, pollInterval)
+	require.Eventually(t, allLeft, waitTimeout, pollInterval, "a cancelled waiter is still queued")
 }
