@@ -20,17 +20,19 @@ import (
 )
 
 const (
-	ttl         = 10 * time.Second // a renewal is due during the outage or soon after it
+	ttl         = 10 * time.Second // for the tests that wait for an expiry or a renewal
+	endlessTTL  = 10 * time.Minute // outlasts every wait, so expiry cannot pass for a release
 	longestWork = 3 * time.Second  // the longest that a holder keeps its lock
 	downtime    = 1500 * time.Millisecond
-	waitTimeout = time.Minute
+
+	waitTimeout  = time.Minute
+	pollInterval = 20 * time.Millisecond
 
 	fewHolders  = 20
 	manyHolders = 200
 )
 
 var (
-
 	// Server arguments that decide whether the data survives a restart of the process,
 	// which needs no fsync.
 	persistent = []string{"--appendonly", "yes", "--appendfsync", "no"}
@@ -51,6 +53,7 @@ func chapters() []locks.Chapter {
 type fixture struct {
 	chapter locks.Chapter
 	locker  locks.Locker
+	clients []redis.UniversalClient // the locker's
 	servers []*redistest.Server
 	proxies []*redistest.Proxy // stable addresses that, like DNS names, can move to a replica
 }
@@ -75,15 +78,14 @@ func forEachChapter(
 
 func newFixture(t *testing.T, ch locks.Chapter, serverArgs []string) fixture {
 	f := fixture{chapter: ch}
-	var clients []redis.UniversalClient
 	for range ch.Nodes {
 		server := redistest.Start(t, serverArgs...)
 		proxy := redistest.NewProxy(t, server.Addr())
 		f.servers = append(f.servers, server)
 		f.proxies = append(f.proxies, proxy)
-		clients = append(clients, proxy.Client(t, func(o *redis.Options) { o.PoolSize = 100 }))
+		f.clients = append(f.clients, proxy.Client(t, func(o *redis.Options) { o.PoolSize = 100 }))
 	}
-	f.locker = ch.New(locks.Options{RequestTimeout: time.Second}, clients...)
+	f.locker = ch.New(locks.Options{RequestTimeout: time.Second}, f.clients...)
 	return f
 }
 
@@ -95,7 +97,7 @@ func lockNames(prefix string, count int) []string {
 	return names
 }
 
-func (f fixture) acquireAll(t *testing.T, names []string) []locks.Lock {
+func (f fixture) acquireAll(t *testing.T, names []string, ttl time.Duration) []locks.Lock {
 	held := make([]locks.Lock, len(names))
 	errs := make([]error, len(names))
 	var wg sync.WaitGroup
@@ -120,13 +122,12 @@ func (f fixture) startWaiters(
 	tried.Add(len(names))
 	for i, name := range names {
 		finished.Go(func() {
-			ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
-			defer cancel()
-			_, err := f.locker.TryLock(ctx, name, ttl)
-			assert.Error(t, err, "%s should be busy", name)
+			f.assertBusy(t, name)
 			tried.Done()
 
-			lock, err := f.locker.Lock(ctx, name, ttl)
+			ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+			defer cancel()
+			lock, err := f.locker.Lock(ctx, name, endlessTTL)
 			acquired[i] = time.Now()
 			if assert.NoError(t, err) {
 				assert.NoError(t, unlock(lock))
@@ -139,6 +140,19 @@ func (f fixture) startWaiters(
 		finished.Wait()
 		return acquired
 	}
+}
+
+func (f fixture) assertBusy(t *testing.T, name string) {
+	var busy bool
+	err := testenv.RetryTimeouts(t.Context(), testenv.RequestTimeout, func() error {
+		_, err := f.locker.TryLock(t.Context(), name, ttl)
+		busy = errors.Is(err, f.chapter.ErrNotAcquired)
+		if busy {
+			return nil
+		}
+		return err
+	})
+	assert.True(t, busy, "%s should be busy, but TryLock returned %v", name, err)
 }
 
 // summarize describes the delays between from[i] and to[i].

@@ -58,7 +58,7 @@ func TestRestartWithoutDataLosesEveryLock(t *testing.T) {
 		names := lockNames("order:", fewHolders)
 		notified := make([]time.Time, len(names))
 		var holders sync.WaitGroup
-		for i, lock := range f.acquireAll(t, names) {
+		for i, lock := range f.acquireAll(t, names, ttl) {
 			holders.Go(func() {
 				ctx := lock.(locks.Lease).Context()
 				select {
@@ -67,6 +67,8 @@ func TestRestartWithoutDataLosesEveryLock(t *testing.T) {
 				}
 				notified[i] = time.Now()
 				assert.ErrorIs(t, context.Cause(ctx), f.chapter.ErrLockLost)
+				assert.ErrorContains(t, context.Cause(ctx), "lock lost: lock not held",
+					"a renewal must report the loss, and not the deadline")
 			})
 		}
 		wait := f.startWaiters(t, names, unlockOnce)
@@ -104,7 +106,12 @@ func (f fixture) requireNoLockLost(t *testing.T, outage func()) {
 		})
 	}
 
-	held := f.acquireAll(t, names)
+	// One more holder renews often enough to meet the outage, and keeps its lock throughout.
+	opts := locks.Options{RequestTimeout: time.Second, RenewEvery: 50 * time.Millisecond}
+	renewing, err := f.chapter.New(opts, f.clients...).Lock(t.Context(), "renewing", endlessTTL)
+	require.NoError(t, err)
+
+	held := f.acquireAll(t, names, endlessTTL)
 	wait := f.startWaiters(t, names, unlock)
 	released := make([]time.Time, len(held))
 	var holders sync.WaitGroup
@@ -113,9 +120,6 @@ func (f fixture) requireNoLockLost(t *testing.T, outage func()) {
 			// Holders finish before, during and after the outage.
 			time.Sleep(longestWork * time.Duration(i) / time.Duration(len(held)))
 			released[i] = time.Now()
-			if lease, ok := lock.(locks.Lease); ok {
-				assert.NoError(t, context.Cause(lease.Context()))
-			}
 			assert.NoError(t, unlock(lock))
 		})
 	}
@@ -125,6 +129,18 @@ func (f fixture) requireNoLockLost(t *testing.T, outage func()) {
 	holders.Wait()
 	acquired := wait()
 	t.Log("from Unlock to the next holder:", summarize(released, acquired))
+
+	if lease, ok := renewing.(locks.Lease); ok {
+		awaitRenewal(t, lease)
+	}
+	assert.NoError(t, unlock(renewing))
+}
+
+func awaitRenewal(t *testing.T, lease locks.Lease) {
+	require.NoError(t, context.Cause(lease.Context()))
+	deadline := lease.Until()
+	renewed := func() bool { return lease.Until().After(deadline) }
+	require.Eventually(t, renewed, waitTimeout, pollInterval, "the renewals have stopped")
 }
 
 func restart(server *redistest.Server) {
@@ -138,6 +154,6 @@ func awaitNoLocks(t *testing.T, servers []*redistest.Server) {
 	for _, server := range servers {
 		admin := server.Client(t)
 		empty := func() bool { return len(admin.Keys(t.Context(), "lock:*").Val()) == 0 }
-		require.Eventually(t, empty, ttl, 20*time.Millisecond)
+		require.Eventually(t, empty, waitTimeout, pollInterval, "a key was left behind")
 	}
 }

@@ -22,13 +22,15 @@ const (
 	defaults    settings = "go-redis's defaults"
 )
 
-// clientSpec describes the go-redis clients of one process.
+// clientSpec describes the clients of one process.
 type clientSpec struct {
 	chapter  locks.Chapter
 	settings settings
 	user     string
 	network  network
 	poolSize int // 0 for the default
+
+	renewEvery time.Duration // of a holder; 0 for the default
 }
 
 // newLocker returns a Locker that has its own connections.

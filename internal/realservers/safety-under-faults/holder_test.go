@@ -30,7 +30,9 @@ type holder struct {
 func startHolder(
 	t *testing.T, topo *topology, spec clientSpec, name string, ttl time.Duration,
 ) *holder {
-	locker := topo.newLocker(t, spec, locks.Options{Patience: waitTimeout, MaxWait: new(waitTimeout)})
+	locker := topo.newLocker(t, spec, locks.Options{
+		Patience: waitTimeout, MaxWait: new(waitTimeout), RenewEvery: spec.renewEvery,
+	})
 	working, stop := context.WithCancel(t.Context())
 	h := &holder{
 		name:    fmt.Sprintf("%s with %s", spec.chapter.Name(), spec.settings),

@@ -52,7 +52,8 @@ func testRestartWithoutData(t *testing.T, topo *topology) {
 			name := ch.Name() + ":" + string(s)
 			finishing = append(finishing, startHolder(t, topo, spec, name+":1", endlessTTL))
 			if renews(ch) {
-				renewing = append(renewing, startHolder(t, topo, spec, name+":2", mediumTTL))
+				spec.renewEvery = 3 * time.Second // The deadline is too far off to cancel the work.
+				renewing = append(renewing, startHolder(t, topo, spec, name+":2", endlessTTL))
 			}
 		}
 	}
@@ -67,7 +68,7 @@ func testRestartWithoutData(t *testing.T, topo *topology) {
 	}
 	for _, h := range renewing {
 		cancelled := func() bool { return h.ctx.Err() != nil }
-		assert.Eventually(t, cancelled, waitTimeout, pollInterval, "%s: still working", h.name)
+		require.Eventually(t, cancelled, waitTimeout, pollInterval, "%s: still working", h.name)
 		assert.ErrorIs(t, context.Cause(h.ctx), h.chapter.ErrLockLost, h.name)
 		assert.ErrorIs(t, h.finish(), h.chapter.ErrLockLost, h.name)
 	}
@@ -77,7 +78,8 @@ func testRestartWithoutData(t *testing.T, topo *topology) {
 }
 
 // holdSmallLocks acquires a lock.go's locks with TryLock. The returned function checks that their
-// loss is reported: by Unlock, and with a watchdog also by the lease's context.
+// loss is reported: by Unlock, and with a watchdog also by the lease's context. The deadline could
+// cancel that context too; each chapter's TestRefusedRenewalCancelsTheWork rules that out.
 func holdSmallLocks(t *testing.T, topo *topology, ch locks.Chapter) (checkLost func()) {
 	spec := clientSpec{chapter: ch, settings: recommended, user: holderUser}
 	locker := topo.newLocker(t, spec, locks.Options{})

@@ -20,7 +20,7 @@ import (
 const (
 	clientsPerLock = 3
 	ttl            = 10 * time.Second
-	endlessTTL     = 10 * time.Minute      // is neither renewed nor expires during a test
+	endlessTTL     = 10 * time.Minute      // needs no renewal during a test
 	workTime       = 40 * time.Millisecond // between the read and the write
 	retryDelay     = 200 * time.Millisecond
 	maxIdleTime    = 100 * time.Millisecond
@@ -168,12 +168,15 @@ func (w *workload) increment(ctx context.Context, c *client) error {
 
 	w.criticalSection(c, locks.FenceOf(lock))
 
-	ctx, cancel = context.WithTimeout(ctx, ttl)
-	defer cancel()
+	// A Redlock's release fails while a node of its majority is down, so leave that key to expire.
+	isQuorum := len(w.network) > 1
+	if isQuorum {
+		ctx, cancel = context.WithTimeout(ctx, ttl)
+		defer cancel()
+	}
 	err = w.unlock(ctx, lock)
-	if time.Since(acquired) > ttl/2 {
-		// An outage can outlast the lease, and a Redlock release stays unconfirmed for as long
-		// as a node of its quorum is down. The key expires in both cases.
+	longOutage := time.Since(acquired) > ttl/2 // It may have outlasted the lease.
+	if longOutage && (isQuorum || errors.Is(err, w.chapter.ErrNotHeld)) {
 		return nil
 	}
 	return err
