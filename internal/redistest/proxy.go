@@ -85,6 +85,17 @@ func (p *Proxy) addRule(rule proxyRule) {
 	p.rules = append(p.rules, rule)
 }
 
+// PendingFaults returns how many faults still wait for a matching request.
+func (p *Proxy) PendingFaults() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	pending := 0
+	for _, rule := range p.rules {
+		pending += rule.Times
+	}
+	return pending
+}
+
 // FailCommands makes the proxy reply with an error, such as "READONLY ...", instead of forwarding
 // requests. Other faults take precedence.
 func (p *Proxy) FailCommands(message string) {

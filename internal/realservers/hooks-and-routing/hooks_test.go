@@ -130,6 +130,7 @@ func TestRetryIsPrefixedOnce(t *testing.T) {
 			rdb := proxy.Client(t)
 			rdb.AddHook(prefixHook{t})
 			fixture{rdb: rdb, admin: server.Client(t), keyPrefix: prefix}.testLock(t, ch)
+			assert.Zero(t, proxy.PendingFaults(), "a fault did not fire")
 		})
 	}
 }
