@@ -194,7 +194,7 @@ var waitCases = []testCase{
 		},
 	},
 	{
-		name: "A9_backoff_is_exponential_with_jitter",
+		name: "A9_Q7_backoff_is_exponential_with_jitter",
 		description: "The backoff ceiling starts at the minimum and doubles. Each delay lies " +
 			"between half the ceiling and the ceiling.",
 		only: virtualTime,
@@ -207,12 +207,17 @@ var waitCases = []testCase{
 
 			times := t.commandTimes()
 			ceiling := minBackoff
+			delaysAtMaximum := map[time.Duration]bool{}
 			for i := range len(times) - 1 {
 				delay := times[i+1] - times[i]
 				assert.GreaterOrEqual(t, delay, ceiling/2, "delay %d", i)
 				assert.LessOrEqual(t, delay, ceiling, "delay %d", i)
+				if ceiling == maxBackoff {
+					delaysAtMaximum[delay] = true
+				}
 				ceiling = min(2*ceiling, maxBackoff)
 			}
+			assert.Greater(t, len(delaysAtMaximum), 1, "the delays have no jitter")
 		},
 	},
 	{

@@ -129,40 +129,41 @@ func awaitRollback(t *testing.T, servers ...*redistest.Server) {
 	awaitEmpty(t, servers...)
 }
 
-// Two clients that start at the same instant both acquire, one after the other.
-// Covers Q7 in docs/faults.md.
+// Two clients that start at the same instant can split the votes. At most one of those attempts
+// succeeds, and a client that has failed acquires later.
 func TestRedlockSimultaneousAcquires(t *testing.T) {
 	t.Parallel()
 	f := startFiveNodes(t)
 	lockers := []*redlock.Locker{f.Locker, f.newLocker(t)}
-	var holders, acquired, contended atomic.Int32
 	for range 200 {
 		roundCtx, cancel := context.WithTimeout(ctx, waitTimeout)
 		gate := make(chan struct{})
-		var wg sync.WaitGroup
+		var winners atomic.Int32
+		var tried, finished sync.WaitGroup
+		tried.Add(len(lockers))
 		for _, locker := range lockers {
-			wg.Go(func() {
+			finished.Go(func() {
 				<-gate
 				lock, err := locker.TryLock(roundCtx, "order:1", ttl)
+				if err == nil {
+					assert.EqualValues(t, 1, winners.Add(1), "mutual exclusion was violated")
+				}
+				tried.Done()
+				tried.Wait() // A winner holds the lock until the other attempt has ended.
 				if errors.Is(err, redlock.ErrNotAcquired) {
-					contended.Add(1)
 					lock, err = locker.Lock(roundCtx, "order:1", ttl)
 				}
-				if !assert.NoError(t, err) {
-					return
+				if assert.NoError(t, err) {
+					assert.NoError(t, lock.Unlock(ctx))
 				}
-				assert.EqualValues(t, 1, holders.Add(1), "mutual exclusion was violated")
-				acquired.Add(1)
-				holders.Add(-1)
-				assert.NoError(t, lock.Unlock(ctx))
 			})
 		}
 		close(gate)
-		wg.Wait()
+		finished.Wait()
 		cancel()
+		if t.Failed() {
+			return
+		}
 	}
-	require.EqualValues(t, 400, acquired.Load())
-	require.NotZero(t, contended.Load(), "there was no contention")
-	t.Logf("%d of 400 first attempts failed", contended.Load())
 	awaitEmpty(t, f.servers...)
 }

@@ -163,7 +163,8 @@ func TestAcquireDoesNotOvertakeOwnRelease(t *testing.T) {
 	})
 }
 
-// With one node hung, two clients each win one vote. Both must eventually acquire the lock.
+// With one node hung, two clients each win one vote. Both must retry, and acquire the lock.
+// This test would pass without jitter; the contract checks the delays.
 // Covers Q7 in docs/faults.md.
 func TestSplitVotesResolve(t *testing.T) {
 	const timeout = 10 * time.Second
