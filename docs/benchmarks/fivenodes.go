@@ -109,11 +109,14 @@ func (s *quorumStats) runBatch(maxCycles int) {
 	c := s.lock.newClient()
 	start := time.Now()
 	cycles := 0
-	for cycles < maxCycles && time.Since(start) < maxBatchTime {
-		if err := cycle(c.do, numberedKey("order", cycles)); err != nil {
-			s.failed++
-		}
+	for cycles < maxCycles {
+		err := cycle(c.do, numberedKey("order", cycles))
 		cycles++
+		if err != nil {
+			s.failed++ // Continue, or one stall of the machine could fail a whole batch.
+		} else if time.Since(start) >= maxBatchTime {
+			break
+		}
 	}
 	s.times = append(s.times, millis(time.Since(start))/float64(cycles))
 	s.cycles += cycles

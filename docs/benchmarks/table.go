@@ -37,9 +37,13 @@ func (t *table) notef(format string, args ...any) {
 	t.notes = append(t.notes, fmt.Sprintf(format, args...))
 }
 
-// noteFailures reports failed operations, which usually mean that the machine stalled.
+const allFailed = "every operation failed, so the row measures nothing"
+
+// noteFailures reports failed operations. A few usually mean that the machine stalled.
 func (t *table) noteFailures(name string, failed, total int) {
-	if failed > 0 {
+	if failed == total {
+		t.notef("%s: %s.", name, allFailed)
+	} else if failed > 0 {
 		t.notef("%s: %d of %d operations failed.", name, failed, total)
 	}
 }
