@@ -26,3 +26,13 @@ func TestAcknowledgedWriteIsLostInAFailover(t *testing.T) {
 	require.ErrorIs(t, c.Get(ctx, "after").Err(), redis.Nil)
 	require.Equal(t, "1", replica.Get(ctx, "new").Val(), "the client uses the new primary")
 }
+
+func TestGroupClientCannotReconnectAfterItsTest(t *testing.T) {
+	t.Parallel()
+	group := StartGroup(t)
+	var opts *redis.Options
+	t.Run("use a client", func(t *testing.T) { opts = group.Client(t).Options() })
+
+	_, err := opts.Dialer(t.Context(), "tcp", opts.Addr) // as go-redis's background dials do
+	require.Error(t, err)
+}
