@@ -14,8 +14,8 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-// rarePolling rules out a waiter's fallbacks: it polls only after half a minute, and its queue
-// entry lasts for minutes. It still retries an error quickly.
+// rarePolling rules out a waiter's fallbacks: it polls only after 30 to 60 s, or when the key is
+// due to expire, and its queue entry lasts for minutes. It still retries an error quickly.
 var rarePolling = fair.WithBackoff(10*time.Millisecond, time.Minute)
 
 // startSubscribedWaiter is like startWaiter, but returns only after the waiter's second attempt.

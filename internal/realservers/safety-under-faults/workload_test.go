@@ -168,7 +168,8 @@ func (w *workload) increment(ctx context.Context, c *client) error {
 
 	w.criticalSection(c, locks.FenceOf(lock))
 
-	// A Redlock's release fails while a node of its majority is down, so leave that key to expire.
+	// If only a bare majority has the key, the release fails for as long as one of those nodes is
+	// down. So stop trying once the key has expired.
 	isQuorum := len(w.network) > 1
 	if isQuorum {
 		ctx, cancel = context.WithTimeout(ctx, ttl)
