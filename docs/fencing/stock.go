@@ -28,7 +28,9 @@ const writeSQL = `-- Write amount $3, unless a higher fence has claimed the row.
 UPDATE stock SET amount = $3
  WHERE item = $1 AND fence = $2`
 
-// ErrRejected means that a statement matched no row and changed nothing.
+// ErrRejected means that a statement matched no row. A rejected write may still have been stored:
+// if its reply is lost, database/sql can resend it after a later holder has claimed the row. So
+// start over only if the work is idempotent.
 var ErrRejected = errors.New("stale or unclaimed fencing token, or no such item")
 
 // Claim returns the amount in stock, and makes the row reject all lower tokens from now on.

@@ -60,6 +60,20 @@ func TestStaleWriteIsRejected(t *testing.T) {
 	})
 }
 
+// The limit: the reply to A's write is lost, and B claims the row before the write is resent. If A
+// started over, it would sell a second item.
+func TestRejectedWriteMayHaveBeenStored(t *testing.T) {
+	db := startDatabase(t)
+	item := addItem(t, db)
+	readByA := claim(t, db, item, tokenA)
+	clientA := pgtest.LoseReply(t, db, "UPDATE 1", func() { claim(t, db, item, tokenB) })
+
+	err := fencing.Write(t.Context(), clientA, item, tokenA, readByA-1)
+
+	assert.ErrorIs(t, err, fencing.ErrRejected)
+	assert.EqualValues(t, 99, amountOf(t, db, item))
+}
+
 func TestClaimAndWrite(t *testing.T) {
 	db, ctx := startDatabase(t), t.Context()
 

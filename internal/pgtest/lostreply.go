@@ -15,8 +15,8 @@ import (
 )
 
 // LoseReply returns another client of db's server. Its connection closes in place of the first
-// reply that contains text.
-func LoseReply(t *testing.T, db *sql.DB, text string) *sql.DB {
+// reply that contains text. The meanwhile functions run before the client notices.
+func LoseReply(t *testing.T, db *sql.DB, text string, meanwhile ...func()) *sql.DB {
 	const identify = "SELECT current_setting('unix_socket_directories'), current_user"
 	var host, user string
 	require.NoError(t, db.QueryRow(identify).Scan(&host, &user))
@@ -24,7 +24,7 @@ func LoseReply(t *testing.T, db *sql.DB, text string) *sql.DB {
 	connector, err := pq.NewConnector(dsn)
 	require.NoError(t, err)
 
-	dialer := &lossyDialer{text: []byte(text)}
+	dialer := &lossyDialer{text: []byte(text), meanwhile: meanwhile}
 	connector.Dialer(dialer)
 	client := sql.OpenDB(connector)
 	t.Cleanup(func() {
@@ -35,8 +35,9 @@ func LoseReply(t *testing.T, db *sql.DB, text string) *sql.DB {
 }
 
 type lossyDialer struct {
-	text []byte
-	lost atomic.Bool
+	text      []byte
+	meanwhile []func()
+	lost      atomic.Bool
 }
 
 func (d *lossyDialer) Dial(network, addr string) (net.Conn, error) {
@@ -60,6 +61,9 @@ func (c lossyConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if bytes.Contains(b[:n], c.dialer.text) && c.dialer.lost.CompareAndSwap(false, true) {
 		_ = c.Close()
+		for _, f := range c.dialer.meanwhile {
+			f()
+		}
 		return 0, io.EOF
 	}
 	return n, err
