@@ -3,6 +3,9 @@ package reentrant
 // Redis executes a script atomically. The first line of each script names it, and monitoring
 // hooks rely on that name.
 
+// These scripts pass each TTL to Redis as a string, because Redis 7.2.4 turns the number 100000000
+// into 1e+8 and then rejects it. They format with %.0f, because %d overflows on a 32-bit server.
+
 // releaseScript removes a token from the key's list, along with the owner's orphaned tokens in the
 // remaining arguments, and deletes the key with the last one. A call whose lease has expired does
 // not find its token, even if its owner has acquired the lock again; with a counter it would
@@ -34,7 +37,7 @@ local stillHeld = string.find(value, ',', 1, true)
 if stillHeld and remaining < 0 then
   redis.call('SET', key, value)
 elseif stillHeld then
-  redis.call('SET', key, value, 'PX', math.max(remaining, 1))
+  redis.call('SET', key, value, 'PX', string.format('%.0f', math.max(remaining, 1)))
 end
 if #removed > 1 then
   return removed
@@ -44,7 +47,7 @@ return 1`
 // acquireScript creates the key, or adds the token to its list if the same owner holds it. A nested
 // acquisition never shortens the TTL. A retry finds its token on the list and changes nothing.
 const acquireScript = `-- acquire: 'OK', or the holder's remaining TTL in milliseconds
-local key, token, ttl, owner = KEYS[1], ARGV[1], tonumber(ARGV[2]), ARGV[3]
+local key, token, ttl, owner = KEYS[1], ARGV[1], ARGV[2], ARGV[3]
 if redis.call('SET', key, owner .. ':' .. token .. ',' .. token, 'NX', 'PX', ttl) then
   return 'OK'
 end
@@ -57,7 +60,7 @@ if string.find(value, ',' .. token, 1, true) then
   return 'OK'
 end
 redis.call('SET', key, value .. ',' .. token, 'KEEPTTL')
-if remaining >= 0 and remaining < ttl then
+if remaining >= 0 and remaining < tonumber(ttl) then
   redis.call('PEXPIRE', key, ttl)
 end
 return 'OK'`
@@ -66,7 +69,7 @@ return 'OK'`
 // other tokens are listed, because their leases rely on it. The DEL and the PERSIST change nothing;
 // they make a demoted primary reply READONLY.
 const extendScript = `-- extend: 1 extended, 0 no such key, -1 held by another client
-local key, token, ttl = KEYS[1], ARGV[1], tonumber(ARGV[2])
+local key, token, ttl = KEYS[1], ARGV[1], ARGV[2]
 local value = redis.call('GET', key)
 if not value then
   return redis.call('DEL', key)
@@ -74,7 +77,7 @@ end
 if not string.find(value, ',' .. token, 1, true) then
   return -1
 end
-if ttl < 1 then
+if tonumber(ttl) < 1 then
   return redis.error_reply('ERR a lease must be at least a millisecond')
 end
 local _, depth = string.gsub(value, ',', '')
@@ -84,6 +87,6 @@ if depth > 1 then
     redis.call('PERSIST', key)
     return 1
   end
-  ttl = math.max(ttl, remaining)
+  ttl = string.format('%.0f', math.max(tonumber(ttl), remaining))
 end
 return redis.call('PEXPIRE', key, ttl)`

@@ -391,10 +391,10 @@ var mistakes = map[string][]mistake{
 			},
 		}},
 		{"TTL always reset", "A nested Acquire extends the TTL but never shortens it", []edit{
-			{"acquireScript", "redis.call('PTTL', key) < ttl", "true"},
+			{"acquireScript", "redis.call('PTTL', key) < tonumber(ttl)", "true"},
 		}},
 		{"TTL never extended", "A nested Acquire extends the TTL but never shortens it", []edit{
-			{"acquireScript", "< ttl", "< 0"},
+			{"acquireScript", "< tonumber(ttl)", "< 0"},
 		}},
 		{"retry reported as busy", "A retried Acquire adds no hold", []edit{
 			{
@@ -420,7 +420,7 @@ var mistakes = map[string][]mistake{
 			{"renewScript", " == 0", ""},
 		}},
 		{"renewal resets the TTL", "Renew never shortens the TTL", []edit{
-			{"renewScript", "redis.call('PTTL', key) < ttl", "true"},
+			{"renewScript", "redis.call('PTTL', key) < tonumber(ttl)", "true"},
 		}},
 		{"refused attempt leaves a hold", "Only the last Release frees the lock", []edit{
 			{"acquireScript", "return 0", "redis.call('HSET', key, token, current) return 0"},
