@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	watchdog "example.com/redislock/04-watchdog"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
 	"example.com/redislock/internal/testenv"
@@ -46,7 +47,7 @@ func TestEnablingAppendOnlyKeepsTheData(t *testing.T) {
 }
 
 // This follows "Planned failovers" in docs/production.md, with a replica that lacks the lock when
-// the shutdown begins.
+// the shutdown begins, up to the restart of the old primary.
 func TestStoppingASentinelPrimaryKeepsTheLock(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
@@ -82,7 +83,23 @@ func TestStoppingASentinelPrimaryKeepsTheLock(t *testing.T) {
 			}, waitTimeout, pollInterval, "the holder renews on the new primary")
 			_, err = ch.New(opts, group.Client(t)).TryLock(ctx, "order:1", ttl)
 			assert.ErrorIs(t, err, ch.ErrNotAcquired)
+
+			assertOldPrimaryRestartsAsAReplica(t, group)
 			assert.NoError(t, held.Unlock(ctx))
 		})
 	}
+}
+
+// assertOldPrimaryRestartsAsAReplica pauses the Sentinels, so that they cannot demote the server.
+// Its client stands for one that an outdated Sentinel has sent there.
+func assertOldPrimaryRestartsAsAReplica(t *testing.T, group *redistest.Group) {
+	for _, sentinel := range group.Sentinels {
+		sentinel.Hang()
+		defer sentinel.Resume()
+	}
+	group.Primary.RestartWith(group.Replica.ReplicaOf()...)
+
+	_, err := watchdog.TryLock(ctx, group.Primary.Client(t), "order:1", ttl)
+	require.Error(t, err, "a second client has acquired the lock")
+	assert.Regexp(t, "READONLY|LOADING", err) // LOADING while it synchronizes
 }

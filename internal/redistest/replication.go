@@ -5,10 +5,13 @@ import "strconv"
 // StartReplica starts a replica of s, with the same args, and waits until it receives writes.
 func (s *Server) StartReplica() *Server {
 	s.t.Helper()
-	replica := s.config.with(replicaOf(s.port)...).Start(s.t)
+	replica := s.config.with(s.ReplicaOf()...).Start(s.t)
 	s.awaitReplication(replica)
 	return replica
 }
+
+// ReplicaOf returns the [Start] args of a server that replicates from s.
+func (s *Server) ReplicaOf() []string { return replicaOf(s.port) }
 
 func replicaOf(port int) []string {
 	return []string{"--replicaof", "127.0.0.1", strconv.Itoa(port)}
