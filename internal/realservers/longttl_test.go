@@ -1,5 +1,5 @@
 // Redis 7.2.4 passes the Lua number 100000000 to a command as 1e+8, which is not a valid TTL
-// (redis#13113). Chapter 05's scripts compare TTLs as numbers, so they must pass on strings.
+// (redis#13113). Chapter 05's scripts compare TTLs as numbers, but must give Redis strings.
 
 package realservers_test
 
