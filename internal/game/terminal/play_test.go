@@ -77,3 +77,14 @@ func TestTimelinesFit80ColumnsWithoutOverlap(t *testing.T) {
 		}
 	}
 }
+
+// A label of B's may extend under C's heading, but most of it must stay in B's column.
+func TestClientCHasAColumnOfItsOwn(t *testing.T) {
+	widthOfB := columnOffsets[game.ColumnC] - columnOffsets[game.ColumnB]
+	for _, l := range readLevels(t) {
+		for _, row := range l.Rows {
+			label := row[game.ColumnB]
+			require.Less(t, utf8.RuneCountInString(label), 2*widthOfB, "%q reads as C's", label)
+		}
+	}
+}

@@ -10,14 +10,14 @@ import (
 
 const lineWidth = 80
 
-// columnOffsets says where each column starts. C can overlap B's column because it acts only after
-// the last move.
+// columnOffsets says where each column starts. B's longer labels extend into C's column, which is
+// empty in those rows because C acts only after the last move.
 var columnOffsets = [game.NumColumns]int{
 	game.ColumnTime:  3,
 	game.ColumnA:     9,
-	game.ColumnB:     36,
-	game.ColumnC:     39,
-	game.ColumnRedis: 63,
+	game.ColumnB:     33,
+	game.ColumnC:     48,
+	game.ColumnRedis: 70,
 }
 
 // timeline renders the rows of a schedule under a header, and marks the violation with ">>".
