@@ -7,7 +7,7 @@ UPDATE items SET stock = stock - 1 WHERE id = $1 AND stock > 0;`
 const readOfferSQL = `SELECT price, version FROM offers WHERE id = $1;`
 
 const updateOfferSQL = `
--- No row updated: another client wrote first. Read again and retry.
+-- No row updated: another client wrote first. Read again and retry, in a new transaction.
 UPDATE offers SET price = $2, version = version + 1 WHERE id = $1 AND version = $3;`
 
 const transitionSQL = `
@@ -37,3 +37,8 @@ SELECT stock FROM items WHERE id = $1 FOR UPDATE;`
 
 const claimJobSQL = `
 SELECT id FROM jobs WHERE state = 'new' ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED;`
+
+const raiseOffsetSQL = `
+-- No row changed: skip the message.
+INSERT INTO offsets (topic, partition_id, highest) VALUES ($1, $2, $3)
+ON CONFLICT (topic, partition_id) DO UPDATE SET highest = $3 WHERE offsets.highest < $3;`
