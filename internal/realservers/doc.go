@@ -1,6 +1,6 @@
 // Package realservers tests what the simulator cannot show. The tests in this folder cover Lua
-// scripts, ACLs, full memory, cluster slots, split brain, a Ring client, hung servers, maintenance
-// and load. Larger suites have their own folders:
+// scripts, ACLs, full memory, cluster slots, split brain, a writable replica, a Ring client, hung
+// servers, maintenance and load. Larger suites have their own folders:
 //
 //	contract             the conformance suite
 //	fair                 the fair lock's queue and pub/sub
