@@ -40,5 +40,5 @@ SELECT id FROM jobs WHERE state = 'new' ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCK
 
 const raiseOffsetSQL = `
 -- No row changed: skip the message.
-INSERT INTO offsets (topic, partition_id, highest) VALUES ($1, $2, $3)
-ON CONFLICT (topic, partition_id) DO UPDATE SET highest = $3 WHERE offsets.highest < $3;`
+INSERT INTO offsets (topic, partition_id, last_offset) VALUES ($1, $2, $3)
+ON CONFLICT (topic, partition_id) DO UPDATE SET last_offset = $3 WHERE offsets.last_offset < $3;`

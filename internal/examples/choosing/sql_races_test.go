@@ -16,7 +16,7 @@ import (
 func TestQueueOffset(t *testing.T) {
 	const (
 		offsetsSQL = `CREATE TABLE offsets (
-			topic text, partition_id int, highest bigint, PRIMARY KEY (topic, partition_id))`
+			topic text, partition_id int, last_offset bigint, PRIMARY KEY (topic, partition_id))`
 		restockSQL = "UPDATE items SET stock = stock + 1 WHERE id = $1"
 		stockSQL   = "SELECT stock FROM items WHERE id = $1"
 	)
@@ -26,10 +26,10 @@ func TestQueueOffset(t *testing.T) {
 	t.Run("bug: both read the offset before either writes it", func(t *testing.T) {
 		exec(t, db, "INSERT INTO offsets VALUES ('read first', 0, 6)")
 		a, b := begin(t, db), begin(t, db)
-		require.Less(t, scanInt(t, a.QueryRow("SELECT highest FROM offsets")), 7)
-		require.Less(t, scanInt(t, b.QueryRow("SELECT highest FROM offsets")), 7)
+		require.Less(t, scanInt(t, a.QueryRow("SELECT last_offset FROM offsets")), 7)
+		require.Less(t, scanInt(t, b.QueryRow("SELECT last_offset FROM offsets")), 7)
 		for _, tx := range []*sql.Tx{a, b} {
-			exec(t, tx, "UPDATE offsets SET highest = 7")
+			exec(t, tx, "UPDATE offsets SET last_offset = 7")
 			exec(t, tx, restockSQL, 1)
 			require.NoError(t, tx.Commit())
 		}
