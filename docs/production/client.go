@@ -14,7 +14,7 @@ import (
 
 // make lift copies the bodies of these functions, so each must stand alone and must not return.
 
-// ConfigureSentinel makes a client leave a Sentinel that hangs.
+// ConfigureSentinel makes a client leave a Sentinel that hangs or whose machine is dead.
 // Do not copy opts afterwards: the Dialer reads TLSConfig through this pointer.
 func ConfigureSentinel(opts *redis.FailoverOptions) {
 	// Moving to another Sentinel takes up to three timeouts, which must fit into DialTimeout.
@@ -24,15 +24,20 @@ func ConfigureSentinel(opts *redis.FailoverOptions) {
 	opts.MaxRetries = -1 // none
 	opts.DialerRetries = 1
 
+	// Keepalive closes all idle connections to a dead machine within about 8 s.
+	tcp := &net.Dialer{KeepAliveConfig: net.KeepAliveConfig{
+		Enable: true, Idle: 5 * time.Second, Interval: time.Second, Count: 3,
+	}}
 	dial := opts.Dialer // without a TLSConfig, this may be what adds TLS
 	if dial == nil {
-		dial = new(net.Dialer).DialContext
+		dial = tcp.DialContext
 	}
 	opts.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		if opts.TLSConfig != nil { // checked only now, because it may be set last
-			return (&tls.Dialer{Config: opts.TLSConfig}).DialContext(ctx, network, addr)
+			secure := &tls.Dialer{NetDialer: tcp, Config: opts.TLSConfig}
+			return secure.DialContext(ctx, network, addr)
 		}
 		return dial(ctx, network, addr)
 	}
@@ -41,6 +46,7 @@ func ConfigureSentinel(opts *redis.FailoverOptions) {
 // ConfigureCluster makes a client find a promoted replica before the lease runs out.
 func ConfigureCluster(opts *redis.ClusterOptions) {
 	opts.ClusterStateReloadInterval = 2 * time.Second // a dead primary cannot redirect
+	opts.DialerRetries = 1                            // each dial to a dead machine takes 5 s
 }
 
 // ConfigureRedlockNode is for the client of each node of locks 06 and 07.

@@ -19,7 +19,8 @@ import (
 )
 
 // With the recommended settings, a client leaves a hung Sentinel, which takes three timeouts at
-// most. Without any one of them, clients are still stuck after four.
+// most once it has no idle connection. Without any one of the timeouts and retry limits, clients
+// are still stuck after four.
 func TestEverySentinelSettingIsNeeded(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	skipIfSentinelClientCanDeadlock(t)
