@@ -50,6 +50,9 @@ func (m redisMutex) Lock(ctx context.Context, name string) (context.Context, fun
 	// The lease's context ignores ctx, so forward the caller's cancellation to the work.
 	workCtx, cancel := context.WithCancelCause(lease.Context())
 	stop := context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })
+	if ctx.Err() != nil { // AfterFunc cancels in another goroutine, which the work could overtake.
+		cancel(context.Cause(ctx))
+	}
 	unlock := func() error {
 		stop()
 		return lease.Unlock(ctx)

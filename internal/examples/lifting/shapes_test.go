@@ -187,6 +187,25 @@ func TestFailingLeaderIsReplaced(t *testing.T) {
 	})
 }
 
+// The caller's deadline passes while a successful acquire is in flight. There are several calls,
+// because a cancellation from another goroutine can happen to arrive in time.
+func TestPairCancelsTheWorkAfterALateAcquire(t *testing.T) {
+	simulate(t, func(w *sim.World, node *sim.Node, rdb *redis.Client) {
+		for range 20 {
+			require.NoError(w, rdb.Ping(context.Background()).Err()) // opens the connection
+			node.Hang()
+			time.AfterFunc(2*time.Second, node.Resume)
+			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+			defer cancel()
+
+			workCtx, unlock, err := redisMutex{rdb}.Lock(ctx, "order:1")
+			require.NoError(w, err)
+			assert.ErrorIs(w, context.Cause(workCtx), context.DeadlineExceeded)
+			require.NoError(w, unlock())
+		}
+	})
+}
+
 // The outer lock is lost. The inner work must be able to tell that from a shutdown.
 func TestNestedPairPassesOnTheLoss(t *testing.T) {
 	simulate(t, func(w *sim.World, node *sim.Node, rdb *redis.Client) {
