@@ -144,6 +144,7 @@ func (lock *Lock) release(ctx context.Context) error {
 var lockContextKey *Lock
 
 // FromContext returns the Lock that ctx carries, for example inside [Locker.Do], or nil.
+// Do releases its lock itself, so do not unlock it during the work.
 func FromContext(ctx context.Context) *Lock {
 	lock, _ := ctx.Value(lockContextKey).(*Lock)
 	return lock

@@ -28,7 +28,7 @@ var (
 	ErrReleaseUnconfirmed = errors.New("release unconfirmed: the lock may have been lost earlier")
 
 	// ErrLockLost is the cause with which a lock's context is cancelled when mutual exclusion is
-	// no longer guaranteed. The holder must stop, and undo its work if it can.
+	// no longer guaranteed. The holder must stop.
 	ErrLockLost = errors.New("lock lost")
 )
 
