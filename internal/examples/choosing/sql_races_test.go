@@ -1,6 +1,7 @@
 package choosing
 
 import (
+	"crypto/rand"
 	"database/sql"
 	"errors"
 	"testing"
@@ -132,28 +133,44 @@ func TestRowLockAndForeignKey(t *testing.T) {
 // A recovery job reassigns a slow worker's step. That worker then fails, and its successor succeeds.
 func TestSlowStepIsALease(t *testing.T) {
 	const (
-		startSQL    = "INSERT INTO steps VALUES ($1, 'running', $2)"
-		reassignSQL = `UPDATE steps SET started_at = $2
+		stepsSQL = `CREATE TABLE steps (
+			id int PRIMARY KEY, state text, started_at timestamptz(3), token text)`
+		startSQL    = "INSERT INTO steps VALUES ($1, 'running', $2, $3)"
+		reassignSQL = `UPDATE steps SET started_at = $2, token = $3
 			WHERE id = $1 AND state = 'running' AND started_at < $2::timestamptz - interval '1 hour'`
 		finishSQL       = "UPDATE steps SET state = $2 WHERE id = $1 AND state = 'running'"
-		finishIfMineSQL = finishSQL + " AND started_at = $3"
+		finishIfMineSQL = finishSQL + " AND token = $3"
 	)
 	db := pgtest.Start(t)
-	exec(t, db, "CREATE TABLE steps (id int PRIMARY KEY, state text, started_at timestamptz)")
-	slowStart, successorStart := time.Now(), time.Now().Add(2*time.Hour)
+	exec(t, db, stepsSQL)
+	slowStart := time.UnixMicro(1_800_000_000_123_456) // more precise than the column
+	successorStart := slowStart.Add(2 * time.Hour)
+	slowToken, successorToken := rand.Text(), rand.Text()
 
 	t.Run("bug: the state does not identify the worker", func(t *testing.T) {
-		exec(t, db, startSQL, 1, slowStart)
-		require.Equal(t, 1, exec(t, db, reassignSQL, 1, successorStart))
+		exec(t, db, startSQL, 1, slowStart, slowToken)
+		require.Equal(t, 1, exec(t, db, reassignSQL, 1, successorStart, successorToken))
 		assert.Equal(t, 1, exec(t, db, finishSQL, 1, "failed"), "the stale write is accepted")
 		assert.Zero(t, exec(t, db, finishSQL, 1, "done"), "the successor's is rejected")
 	})
 
-	t.Run("fix: the start time does", func(t *testing.T) {
-		exec(t, db, startSQL, 2, slowStart)
-		require.Equal(t, 1, exec(t, db, reassignSQL, 2, successorStart))
-		assert.Zero(t, exec(t, db, finishIfMineSQL, 2, "failed", slowStart))
-		assert.Equal(t, 1, exec(t, db, finishIfMineSQL, 2, "done", successorStart))
+	t.Run("bug: a rounded start time rejects its own worker", func(t *testing.T) {
+		exec(t, db, startSQL, 2, slowStart, slowToken)
+		assert.Zero(t, exec(t, db, finishSQL+" AND started_at = $3", 2, "done", slowStart))
+	})
+
+	t.Run("fix: a random token identifies the worker", func(t *testing.T) {
+		exec(t, db, startSQL, 3, slowStart, slowToken)
+		recovery, rival := begin(t, db), begin(t, db)
+		require.Equal(t, 1, exec(t, recovery, reassignSQL, 3, successorStart, successorToken))
+		rivalOutcome := execBlocked(t, db, rival, reassignSQL, 3, successorStart, rand.Text())
+		require.NoError(t, recovery.Commit())
+		require.Equal(t, outcome{rows: 0}, <-rivalOutcome, "a second recovery job")
+		require.NoError(t, rival.Commit())
+
+		assert.Zero(t, exec(t, db, finishIfMineSQL, 3, "failed", slowToken))
+		assert.Equal(t, 1, exec(t, db, finishIfMineSQL, 3, "done", successorToken))
+		assert.Zero(t, exec(t, db, finishIfMineSQL, 3, "done", successorToken), "a retry")
 	})
 }
 
