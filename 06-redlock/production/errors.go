@@ -10,7 +10,7 @@ import (
 
 // Sentinel errors, for use with [errors.Is].
 var (
-	// ErrNotAcquired means that another client holds the lock.
+	// ErrNotAcquired means that another client holds the lock, or that the vote was split.
 	ErrNotAcquired = errors.New("lock not acquired: somebody else holds it")
 
 	// ErrNotHeld means that the lock has been released or lost.
