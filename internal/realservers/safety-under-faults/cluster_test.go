@@ -17,10 +17,10 @@ import (
 )
 
 // The primary's machine dies, and its replica takes over before the first renewal. That renewal
-// tries the dead node twice, so it must dial. Five dials of 5 s outlast the lease; one does not.
+// times out and dials the dead node again. Five dials of 5 s outlast the lease; one does not.
 //
-// Meanwhile go-redis reloads the slot map from a random node, which cannot change the result.
-// It reads the new map only after both attempts, and choosing the dead node costs as much as one.
+// Meanwhile go-redis reloads the slot map from a random node, which cannot change the result. A new
+// map does not interrupt the dials, and the lease is long enough to query the dead node first.
 func TestDeadClusterPrimaryNeedsASingleDial(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
@@ -37,6 +37,7 @@ func TestDeadClusterPrimaryNeedsASingleDial(t *testing.T) {
 		require.NoError(t, err)
 		return lease
 	}
+	firstRenewal := time.Now().Add(ttl / 3)
 	oneDial := acquire("order:1", func(*redis.ClusterOptions) {})
 	fiveDials := acquire("order:2", func(o *redis.ClusterOptions) { o.DialerRetries = 0 })
 	replica := c.Replica.Client(t)
@@ -45,6 +46,7 @@ func TestDeadClusterPrimaryNeedsASingleDial(t *testing.T) {
 
 	makeUnreachable(t, c.Primary)
 	takeOver(t, c)
+	require.Positive(t, time.Until(firstRenewal), "the takeover must precede the first renewal")
 
 	// This lease began last, so the other can outlive it only by a renewal on the new primary.
 	lost := func() bool { return fiveDials.Context().Err() != nil }
