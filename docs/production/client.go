@@ -14,7 +14,7 @@ import (
 
 // make lift copies the bodies of these functions, so each must stand alone and must not return.
 
-// ConfigureSentinel makes a client leave a Sentinel that hangs or whose machine is dead.
+// ConfigureSentinel makes a client leave a hung or unreachable Sentinel.
 // Do not copy opts afterwards: the Dialer reads TLSConfig through this pointer.
 func ConfigureSentinel(opts *redis.FailoverOptions) {
 	// Moving to another Sentinel takes up to three timeouts, which must fit into DialTimeout.
