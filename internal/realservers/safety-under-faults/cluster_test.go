@@ -2,7 +2,7 @@ package safety_test
 
 import (
 	"context"
-	"slices"
+	"regexp"
 	"testing"
 	"time"
 
@@ -60,8 +60,7 @@ func TestDeadClusterPrimaryNeedsASingleDial(t *testing.T) {
 func takeOver(t *testing.T, c *redistest.Cluster) {
 	require.NoError(t, c.Replica.Client(t).Do(t.Context(), "CLUSTER", "FAILOVER", "TAKEOVER").Err())
 	third := c.Target.Client(t)
-	promoted := func(slot redis.ClusterSlot) bool { return slot.Nodes[0].Addr == c.Replica.Addr() }
-	require.Eventually(t, func() bool {
-		return slices.ContainsFunc(third.ClusterSlots(t.Context()).Val(), promoted)
-	}, waitTimeout, pollInterval)
+	promoted := regexp.MustCompile(regexp.QuoteMeta(c.Replica.Addr()) + `@\S+ master `)
+	knows := func() bool { return promoted.MatchString(third.ClusterNodes(t.Context()).Val()) }
+	require.Eventually(t, knows, waitTimeout, pollInterval)
 }
