@@ -14,15 +14,21 @@ func lateRelease(tr *trial) {
 
 // rejectedLateRelease is a late release whose first command gets an error.
 func rejectedLateRelease(tr *trial) {
+	release := startRejectedLateRelease(tr)
+	tr.a.Resume()
+	tr.a.awaitRelease(release)
+	tr.c.expectBusy(tr.b, fallbackDelete)
+}
+
+// startRejectedLateRelease leaves A paused before it sees the error.
+func startRejectedLateRelease(tr *trial) *call {
 	stale := tr.a.acquire()
 	tr.mustTakeOver(tr.b)
 	tr.a.PauseAfter(tr.faultPoint())
 	tr.redis.FailCommands(outage)
 	release := tr.a.startUnlock(tr.a.ctx, stale)
 	tr.redis.Recover()
-	tr.a.Resume()
-	tr.a.awaitRelease(release)
-	tr.c.expectBusy(tr.b, fallbackDelete)
+	return release
 }
 
 // tokenReuse is a late release in which both holders are in the same process. They even run on the
@@ -53,6 +59,14 @@ func secondCaller(tr *trial) {
 }
 
 func pauseDuringRelease(tr *trial) {
+	release := startOvertakenRelease(tr)
+	tr.a.Resume()
+	tr.a.awaitRelease(release)
+	tr.c.expectBusy(tr.b, releaseRace)
+}
+
+// startOvertakenRelease leaves A paused in its release, and B holding the lock.
+func startOvertakenRelease(tr *trial) *call {
 	held := tr.a.acquire()
 	tr.a.PauseBefore(tr.faultPoint())
 	release := tr.a.startRelease(held)
@@ -63,9 +77,7 @@ func pauseDuringRelease(tr *trial) {
 		tr.sleep(tr.ttl / 5)
 	}
 	tr.mustTakeOver(tr.b)
-	tr.a.Resume()
-	tr.a.awaitRelease(release)
-	tr.c.expectBusy(tr.b, releaseRace)
+	return release
 }
 
 // lostReleaseReply lets B acquire the lock between A's release and go-redis's retry of it.
