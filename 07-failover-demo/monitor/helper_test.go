@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
+	"github.com/alicebob/miniredis/v2/server"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
@@ -66,14 +67,27 @@ func connect(t *testing.T, opts *redis.Options) *redis.Client {
 }
 
 // watchOnce runs Watch until its first audit has been exported.
-func watchOnce(t testing.TB, m *monitor.Monitor, rdb *redis.Client, limits monitor.Limits) {
+func watchOnce(t testing.TB, m *monitor.Monitor, rdb redis.UniversalClient, limits monitor.Limits) {
 	t.Helper()
+	lastAudit := func() float64 { return scrape(t, m).sum("audit_timestamp_seconds") }
+	previous := lastAudit()
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- m.Watch(ctx, "redis-1", rdb, time.Hour, limits) }()
-	awaitMetric(t, m, "audit_timestamp_seconds")
+	require.Eventually(t, func() bool { return lastAudit() > previous }, waitFor, tick)
 	cancel()
 	require.ErrorIs(t, <-done, context.Canceled)
+}
+
+// reportPolicy makes INFO report a maxmemory-policy, which miniredis does not have.
+func reportPolicy(mini *miniredis.Miniredis, policy string) {
+	mini.Server().SetPreHook(func(peer *server.Peer, command string, _ ...string) bool {
+		if command != "INFO" {
+			return false
+		}
+		peer.WriteBulk("maxmemory_policy:" + policy + "\r\n")
+		return true
+	})
 }
 
 // newHookedRedis returns a client of a new miniredis, and the Monitor that counts its commands.

@@ -64,7 +64,9 @@ type labelValues map[string][]string
 
 // exportedMetrics uses every feature of a Monitor, and returns the labels of each metric.
 func exportedMetrics(t *testing.T) map[string]labelValues {
-	rdb := connect(t, &redis.Options{Addr: miniredis.RunT(t).Addr()})
+	server := miniredis.RunT(t)
+	reportPolicy(server, "noeviction")
+	rdb := connect(t, &redis.Options{Addr: server.Addr()})
 	m := monitor.New()
 	rdb.AddHook(m.Hook("redis-1"))
 	locker := monitor.Wrap(m, "orders", watchdog.New(rdb), watchdogErrors)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -52,11 +54,19 @@ func (m *metrics) recordAudit(node string, r Report) {
 	set(m.auditNoTTL, r.NoTTL.Count)
 	set(m.auditLongTTL, r.LongTTL.Count)
 	set(m.auditWrongType, r.WrongType.Count)
-	set(m.auditEvicting, len(r.Evicting()))
+	if evicting := len(r.Evicting()); evicting == 0 && hasUnknownPolicy(r) {
+		m.auditEvicting.DeleteLabelValues(labelValues(node)...) // 0 would mean safe
+	} else {
+		set(m.auditEvicting, evicting)
+	}
 	if r.Complete {
 		set(m.auditComplete, 1)
 	} else {
 		set(m.auditComplete, 0)
 	}
 	m.auditTimestamp.WithLabelValues(labelValues(node)...).SetToCurrentTime()
+}
+
+func hasUnknownPolicy(r Report) bool {
+	return slices.Contains(slices.Collect(maps.Values(r.Policies)), "")
 }

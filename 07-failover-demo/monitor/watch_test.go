@@ -45,6 +45,23 @@ func TestWatch(t *testing.T) {
 	require.ErrorIs(t, <-done, context.Canceled)
 }
 
+func TestWatchDoesNotExportAnUnknownPolicyAsSafe(t *testing.T) {
+	a, b := miniredis.RunT(t), miniredis.RunT(t)
+	ring := newRing(t, a.Addr(), b.Addr())
+	m := monitor.New()
+	audit := func(policyA, policyB string) samples {
+		reportPolicy(a, policyA)
+		reportPolicy(b, policyB)
+		watchOnce(t, m, ring, monitor.Limits{})
+		return scrape(t, m)
+	}
+	const evicting = `redislock_audit_evicting{node="redis-1",redis_node="redis-1"}`
+	require.NotContains(t, audit("", ""), evicting)
+	require.Subset(t, audit("noeviction", "noeviction"), samples{evicting: 0})
+	require.NotContains(t, audit("noeviction", ""), evicting)
+	require.Subset(t, audit("volatile-lru", ""), samples{evicting: 1})
+}
+
 func TestWatchRejectsInvalidInterval(t *testing.T) {
 	rdb := connect(t, &redis.Options{Addr: miniredis.RunT(t).Addr()})
 	require.NotPanics(t, func() {
