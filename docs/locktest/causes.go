@@ -76,8 +76,10 @@ var (
 	sharedToken = newCause(do03,
 		"two acquisitions in one process share a token: generate one for each attempt",
 		uncheckedRelease)
+	restoredKey = newCause(release03,
+		"the release frees another client's lock for a moment: compare and delete atomically")
 	releaseRace = newCause(release03,
-		"the token check and the delete are not atomic", uncheckedRelease, fallbackDelete)
+		"the token check and the delete are not atomic", uncheckedRelease, fallbackDelete, restoredKey)
 	resentRelease = newCause(release03,
 		"the release is not idempotent", uncheckedRelease, releaseRace)
 	scriptNotLoaded = newCause(release03,

@@ -52,6 +52,7 @@ func TestUnusualLocksPass(t *testing.T) {
 			time.Sleep(h.TTL)
 			return h.release()
 		}}.adapter(),
+		"late release sends nothing":        {New: stateless(skipsLateRelease)},
 		"one mutex for renewal and release": {New: serialisedLock, Renews: true},
 		"watchdog reads a global client":    {New: globalClientLock(), Renews: true},
 		"owned by a goroutine":              {New: stateless(goroutineOwnedLock)},
@@ -99,6 +100,16 @@ func TestPooledTimersPass(t *testing.T) {
 	useTimer() // as the package's other tests would
 	locktest.Test(t, calling(useTimer))
 	useTimer()
+}
+
+func skipsLateRelease(ctx context.Context, env locktest.Env) (locktest.Lock, error) {
+	expiry := time.Now().Add(env.TTL)
+	return parts{release: func(h hold) error {
+		if time.Now().After(expiry) {
+			return errNotHeld
+		}
+		return h.release()
+	}}.new(env)(ctx)
 }
 
 func serialisedLock(env locktest.Env) locktest.TryLock {

@@ -36,6 +36,9 @@ func TestOneBugGetsOneCause(t *testing.T) {
 		{"liveness bug in CrashDuringAcquire", "too long", ttlScaledBy(1000).adapter()},
 		{"safety bug in LateRelease", "does not compare", plainDelete.adapter()},
 		{"safety bug in LateRelease", "plain DEL", fallsBackToDelete.adapter()},
+		{"safety bug in LateRelease", "for a moment", parts{release: deleteThenRestore}.adapter()},
+		{"safety bug in LateRelease", "for a moment", restoresAfterError.adapter()},
+		{"safety bug in PauseDuringRelease", "for a moment", restoresAfterCheck.adapter()},
 		{"safety bug in PauseDuringRelease", "not atomic", deletesIfSlow.adapter()},
 		{"safety bug in TokenReuse", "share a token", parts{token: goroutineID}.adapter()},
 		{"liveness bug in TokenReuse", "share a token", locktest.Adapter{New: overwritesToken}},
@@ -196,7 +199,28 @@ var (
 	plainDelete = parts{watch: keepRenewing, release: func(h hold) error {
 		return h.Redis.Del(h.ctx, h.Name).Err()
 	}}
+	restoresAfterError = parts{release: func(h hold) error {
+		if h.release() != nil {
+			return deleteThenRestore(h)
+		}
+		return nil
+	}}
+	restoresAfterCheck = parts{watch: keepRenewing, release: func(h hold) error {
+		if h.Redis.Get(h.ctx, h.Name).Val() != h.token {
+			return errNotHeld
+		}
+		return deleteThenRestore(h)
+	}}
 )
+
+// deleteThenRestore deletes the key, and puts it back if it was another client's.
+func deleteThenRestore(h hold) error {
+	deleted, err := h.Redis.GetDel(h.ctx, h.Name).Result()
+	if err != nil || deleted == h.token {
+		return err
+	}
+	return h.Redis.SetNX(h.ctx, h.Name, deleted, h.TTL).Err()
+}
 
 // ifDownAtStart is a correct lock, except that fallback replaces it if Redis is down at the start.
 func ifDownAtStart(fallback func(locktest.Env) locktest.TryLock) locktest.Adapter {

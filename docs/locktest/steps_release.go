@@ -12,6 +12,14 @@ func lateRelease(tr *trial) {
 	tr.c.expectBusy(tr.b, ifAcquired)
 }
 
+// startLateRelease leaves A frozen before the release's first command, if it sends one.
+func startLateRelease(tr *trial) *call {
+	stale := tr.a.acquire()
+	tr.mustTakeOver(tr.b)
+	tr.a.Freeze()
+	return tr.a.startUnlock(tr.a.ctx, stale)
+}
+
 // rejectedLateRelease is a late release whose first command gets an error.
 func rejectedLateRelease(tr *trial) {
 	release := startRejectedLateRelease(tr)
