@@ -18,6 +18,15 @@ const tokenCheckInGo = `
 	if holder != token { return false, nil }
 `
 
+// deleteThenRestore leaves another client's key as it was, but frees that lock in between.
+const deleteThenRestore = `
+	left, err := rdb.PTTL(ctx, key).Result()
+	if err != nil || left < 0 { return false, err }
+	deleted, err := rdb.GetDel(ctx, key).Result()
+	if err != nil || deleted == token { return err == nil, err }
+	return false, rdb.SetNX(ctx, key, deleted, left).Err()
+`
+
 // ownKeyIsBusy brings back chapter 03's bug.
 var ownKeyIsBusy = edit{"acquireScript", "redis.call('GET', key) == token", "false"}
 
@@ -83,6 +92,10 @@ var causes = map[string]string{
 	"timeout discards the votes":        "keep the votes",
 	"first error is returned":           "fails on the first error",
 	"starts on a cancelled ctx":         "must send nothing and return an error",
+	"deadline computed after the reply": "counts from the reply",
+	"GETDEL then restore":               "restores it",
+	"GET, GETDEL, then restore":         "restores it",
+	"GET then DEL":                      "checks with one command",
 }
 
 var mistakes = map[string][]mistake{
@@ -217,6 +230,12 @@ var mistakes = map[string][]mistake{
 		{"bare DEL", "An old token cannot release a newer lock", []edit{
 			{"releaseScript", tokenCheck, ""},
 		}},
+		{"GETDEL then restore", "Release never deletes another client's key", []edit{
+			{"Release", "return rdb.Eval", deleteThenRestore + "return rdb.Eval"},
+		}},
+		{"GET, GETDEL, then restore", "Release never deletes another client's key", []edit{
+			{"Release", "return rdb.Eval", tokenCheckInGo + deleteThenRestore + "return rdb.Eval"},
+		}},
 		{"script does not delete", "Release frees the lock", []edit{
 			{"releaseScript", "redis.call('DEL', key)", "1"},
 		}},
@@ -244,6 +263,9 @@ var mistakes = map[string][]mistake{
 		}},
 		{"acquire counted from the reply", "The deadline is at least 1% of ttl before",
 			[]edit{{"Acquire", "return deadline,", "return validUntil(time.Now(), ttl),"}}},
+		{"deadline computed after the reply", "After the deadline, Acquire returns false", []edit{
+			{"Acquire", "if acquired &&", "deadline = time.Now().Add(ttl - ttl/20); if acquired &&"},
+		}},
 		{"late reply reported as busy", "After the deadline, Acquire returns false", []edit{
 			{"Acquire", "false, errLateReply", "false, nil"},
 		}},
@@ -464,6 +486,10 @@ var mistakes = map[string][]mistake{
 					if node.Get(ctx, key).Val() == token { node.Del(ctx, key) }
 				}
 				votes, err := broadcast`},
+		}},
+		{"GETDEL then restore", "Release never deletes another client's key", []edit{
+			{"Release", "votes, err := broadcast",
+				"if rdb := nodes[0]; len(nodes) == 1 {" + deleteThenRestore + "}; votes, err := broadcast"},
 		}},
 		{"no timeout", "within a second even if nodes hang", []edit{
 			{"broadcast", "context.WithTimeout(", "context.WithCancel("},

@@ -76,12 +76,34 @@ func (l lock) releasesAtomicallyAfterError(tr *trial) {
 func (l lock) overtakePausedRelease(tr *trial, paused *call) {
 	tr.sleep(ttl + time.Second)
 	next := l.mustAcquire(tr, tr.b)
-	tr.a.Resume()
-	paused.within(callTimeout)
+	tr.stepThroughRelease(paused)
+	l.release(tr, next).expect(true, "B holds the lock")
+}
+
+// stepThroughRelease resumes A's Release one command at a time, and checks B's key after each.
+func (tr *trial) stepThroughRelease(release *call) {
+	value := tr.node.Value(key)
+	disturbed := false
+	for deadline := time.Now().Add(callTimeout); time.Now().Before(deadline); {
+		minTTL := tr.node.TTL(key) - time.Second // A script may rewrite the key, and round its TTL.
+		pausedAgain := tr.a.step()
+		if tr.node.Value(key) != value || tr.node.TTL(key) < minTTL {
+			disturbed = true
+		}
+		select {
+		case <-pausedAgain:
+		case <-time.After(time.Until(deadline)):
+		}
+	}
+	release.within(callTimeout)
 	if tr.node.TTL(key) == 0 {
 		tr.fail("A's Release deleted B's key.")
 	}
-	l.release(tr, next).expect(true, "B holds the lock")
+	if disturbed {
+		tr.suspect("Release deletes or changes another client's key, and then restores it. The " +
+			"holder can lose the lock in between. Compare and delete in one script.")
+		tr.fail("B's key was missing or changed during A's Release.")
+	}
 }
 
 func (l lock) survivesLostReply(tr *trial) {

@@ -96,8 +96,8 @@ func (tr *trial) expectDeadline(h *hold) {
 }
 
 func (l lock) rejectsLateReply(tr *trial) {
-	tr.suspect("Acquire does not compare the time with the deadline after the reply, or reports " +
-		"a late reply as busy, or overwrites errLateReply with a cleanup's result.")
+	tr.suspect("The deadline counts from the reply, or is not checked after the reply. Or Acquire " +
+		"reports a late reply as busy, or overwrites errLateReply with a cleanup's result.")
 	tr.delayReplies(tr.a, roundTrip)
 	h := tr.a.newHold()
 	h.ttl = roundTrip + time.Millisecond // The key outlives the reply, but the deadline does not.

@@ -178,7 +178,7 @@ func (l lock) releasesNodeAtomically(tr *trial) {
 	paused := l.release(tr, h)
 	tr.node.Delete(key)
 	next := tr.occupy(1)
-	tr.a.Resume()
+	tr.stepThroughRelease(paused)
 	paused.result()
 	tr.expectHolder(tr.node, next)
 }

@@ -69,6 +69,17 @@ func (tr *trial) hang() {
 	tr.a.redisHangs.Store(true)
 }
 
+// step resumes the client until its next command, and returns a channel that is closed then.
+func (c *client) step() <-chan struct{} {
+	paused := make(chan struct{})
+	c.PauseBefore(func([]string) bool {
+		close(paused)
+		return true
+	})
+	c.Resume()
+	return paused
+}
+
 // note adds a line to the client's column in the timeline.
 func (c *client) note(text string) {
 	c.world.Record(sim.Event{Kind: sim.Fault, Client: c.Name(), Text: text})
