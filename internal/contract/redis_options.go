@@ -3,7 +3,10 @@ package contract
 import (
 	"context"
 	"crypto/tls"
+	"errors"
+	"io"
 	"net"
+	"syscall"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -42,6 +45,25 @@ func noHealthCheck(o *redis.Options) {
 		conn, err := dial(ctx, network, addr)
 		return struct{ net.Conn }{conn}, err
 	}
+}
+
+// keepaliveErrors makes a broken simulated connection fail as if TCP keepalive had closed it.
+func keepaliveErrors(o *redis.Options) {
+	dial := o.Dialer
+	o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := dial(ctx, network, addr)
+		return keepaliveConn{conn}, err
+	}
+}
+
+type keepaliveConn struct{ net.Conn }
+
+func (c keepaliveConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if errors.Is(err, io.EOF) {
+		err = &net.OpError{Op: "read", Err: syscall.ETIMEDOUT}
+	}
+	return n, err
 }
 
 func poolSize(n int) redisOption {
