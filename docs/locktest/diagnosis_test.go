@@ -38,6 +38,7 @@ func TestOneBugGetsOneCause(t *testing.T) {
 		{"safety bug in LateRelease", "plain DEL", fallsBackToDelete.adapter()},
 		{"safety bug in LateRelease", "for a moment", parts{release: deleteThenRestore}.adapter()},
 		{"safety bug in LateRelease", "for a moment", restoresAfterError.adapter()},
+		{"safety bug in LateRelease", "for a moment", restoresTTL.adapter()},
 		{"safety bug in PauseDuringRelease", "for a moment", restoresAfterCheck.adapter()},
 		{"safety bug in PauseDuringRelease", "not atomic", deletesIfSlow.adapter()},
 		{"safety bug in TokenReuse", "share a token", parts{token: goroutineID}.adapter()},
@@ -204,6 +205,11 @@ var (
 			return deleteThenRestore(h)
 		}
 		return nil
+	}}
+	restoresTTL = parts{release: func(h hold) error {
+		h.Redis.PExpire(h.ctx, h.Name, h.TTL/10)
+		defer h.Redis.PExpire(h.ctx, h.Name, h.TTL)
+		return h.release()
 	}}
 	restoresAfterCheck = parts{watch: keepRenewing, release: func(h hold) error {
 		if h.Redis.Get(h.ctx, h.Name).Val() != h.token {

@@ -6,18 +6,16 @@ import (
 )
 
 // stepwise returns a sequence that looks for a release that frees B's lock and then restores it.
-// It resumes A's release, which start leaves paused, one command at a time.
+// It resumes A's release, which start leaves paused, one command at a time. It continues after
+// Unlock has returned, because a release may finish in the background.
 func stepwise(start func(*trial) *call) sequence {
 	return func(tr *trial) {
 		release := start(tr)
-		for deadline := time.Now().Add(tr.ttl / 3); time.Now().Before(deadline); {
-			before := tr.expiringKeys()
+		deadline := tr.b.lastAcquired.Add(tr.ttl - 2*tr.tick()) // before B's key can expire
+		for time.Now().Before(deadline) {
+			before := tr.b.expiringKeys()
 			pausedAgain := tr.a.step()
-			// C stays out if the keys are known to be unchanged. Its attempt prolongs A's pause,
-			// which can stall a correct lock that holds a mutex.
-			if len(before) == 0 || !maps.Equal(before, tr.expiringKeys()) {
-				tr.c.expectBusy(tr.b, restoredKey)
-			}
+			tr.expectStillHeld(before)
 			select {
 			case <-pausedAgain:
 			case <-time.After(time.Until(deadline)):
@@ -29,7 +27,7 @@ func stepwise(start func(*trial) *call) sequence {
 	}
 }
 
-// step resumes the process until its next command, and returns a channel that is closed then.
+// step resumes the process until its next command. The channel is closed when it pauses again.
 func (p *process) step() <-chan struct{} {
 	paused := make(chan struct{})
 	p.PauseBefore(func([]string) bool {
@@ -43,17 +41,32 @@ func (p *process) step() <-chan struct{} {
 	return paused
 }
 
-type keyState struct {
-	owner, value string
-	ttl          time.Duration
+// expectStillHeld checks that C cannot acquire B's lock, given B's keys before A's last command.
+func (tr *trial) expectStillHeld(before map[string]keyState) {
+	after := tr.b.expiringKeys()
+	if len(before) > 0 && maps.Equal(before, after) {
+		return // C's attempt would only prolong A's pause, which can stall a lock with a mutex.
+	}
+	for key, state := range after {
+		if state.ttl < min(before[key].ttl, tr.ttl)-tr.tick() {
+			tr.sleep(state.ttl) // A has shortened the TTL.
+		}
+	}
+	tr.c.expectBusy(tr.b, restoredKey)
 }
 
-// expiringKeys returns the current state of each key in the history that has a TTL.
-func (tr *trial) expiringKeys() map[string]keyState {
+type keyState struct {
+	value string
+	ttl   time.Duration
+}
+
+// expiringKeys returns the keys that the process has used and that have a TTL. It may find none,
+// because the history has only the first key of each command.
+func (p *process) expiringKeys() map[string]keyState {
 	keys := map[string]keyState{}
-	for _, e := range tr.world.History().Events {
-		if ttl := tr.redis.TTL(e.Key); ttl > 0 {
-			keys[e.Key] = keyState{owner: e.After, value: tr.redis.Value(e.Key), ttl: ttl}
+	for _, e := range p.trial.world.History().Events {
+		if ttl := p.trial.redis.TTL(e.Key); ttl > 0 && e.Client == p.Name() {
+			keys[e.Key] = keyState{value: p.trial.redis.Value(e.Key), ttl: ttl}
 		}
 	}
 	return keys
