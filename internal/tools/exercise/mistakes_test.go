@@ -92,9 +92,9 @@ var causes = map[string]string{
 	"timeout discards the votes":        "keep the votes",
 	"first error is returned":           "fails on the first error",
 	"starts on a cancelled ctx":         "must send nothing and return an error",
-	"deadline computed after the reply": "counts from the reply",
-	"GETDEL then restore":               "restores it",
-	"GET, GETDEL, then restore":         "restores it",
+	"deadline computed after the reply": "counts the deadline from the reply",
+	"GETDEL then restore":               "Restoring the key is too late",
+	"GET, GETDEL, then restore":         "Restoring the key is too late",
 	"GET then DEL":                      "checks with one command",
 }
 
@@ -490,6 +490,10 @@ var mistakes = map[string][]mistake{
 		{"GETDEL then restore", "Release never deletes another client's key", []edit{
 			{"Release", "votes, err := broadcast",
 				"if rdb := nodes[0]; len(nodes) == 1 {" + deleteThenRestore + "}; votes, err := broadcast"},
+		}},
+		{"falls back to GETDEL", "Release stays atomic after a command has failed", []edit{
+			{"Release", "return len", "if rdb := nodes[0]; err != nil && len(nodes) == 1 {" +
+				deleteThenRestore + "}; return len"},
 		}},
 		{"no timeout", "within a second even if nodes hang", []edit{
 			{"broadcast", "context.WithTimeout(", "context.WithCancel("},

@@ -65,7 +65,7 @@ func (l lock) releasesAtomically(tr *trial) {
 }
 
 func (l lock) releasesAtomicallyAfterError(tr *trial) {
-	tr.suspect("Release falls back to GET and DEL. Return the error instead.")
+	tr.suspect("Release falls back to separate commands. Return the error instead.")
 	h := l.mustAcquire(tr, tr.a)
 	tr.failOnce(anyCommand)
 	tr.a.PauseBefore(tr.faultTarget())
@@ -81,6 +81,7 @@ func (l lock) overtakePausedRelease(tr *trial, paused *call) {
 }
 
 // stepThroughRelease resumes A's Release one command at a time, and checks B's key after each.
+// It continues after Release has returned, which may leave work in the background.
 func (tr *trial) stepThroughRelease(release *call) {
 	value := tr.node.Value(key)
 	disturbed := false
@@ -100,8 +101,8 @@ func (tr *trial) stepThroughRelease(release *call) {
 		tr.fail("A's Release deleted B's key.")
 	}
 	if disturbed {
-		tr.suspect("Release deletes or changes another client's key, and then restores it. The " +
-			"holder can lose the lock in between. Compare and delete in one script.")
+		tr.suspect("Release deletes or changes another client's key. Restoring the key is too " +
+			"late, because the lock may be lost by then. Compare and delete in one script.")
 		tr.fail("B's key was missing or changed during A's Release.")
 	}
 }

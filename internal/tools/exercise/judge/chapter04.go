@@ -96,7 +96,7 @@ func (tr *trial) expectDeadline(h *hold) {
 }
 
 func (l lock) rejectsLateReply(tr *trial) {
-	tr.suspect("The deadline counts from the reply, or is not checked after the reply. Or Acquire " +
+	tr.suspect("Acquire counts the deadline from the reply, does not check it after the reply, " +
 		"reports a late reply as busy, or overwrites errLateReply with a cleanup's result.")
 	tr.delayReplies(tr.a, roundTrip)
 	h := tr.a.newHold()

@@ -62,6 +62,7 @@ func (l lock) quorumRequirements() []requirement {
 		{"Acquire and Release return within a second even if nodes hang", l.toleratesHungNodes},
 		{"A failed Acquire removes its keys, even where a reply was lost", l.rollsBack},
 		{"The deadline is at least 1% of ttl before the key can expire", l.computesQuorumDeadline},
+		{"Release stays atomic after a command has failed", l.releasesNodeAtomicallyAfterError},
 	}
 }
 
@@ -181,6 +182,12 @@ func (l lock) releasesNodeAtomically(tr *trial) {
 	tr.stepThroughRelease(paused)
 	paused.result()
 	tr.expectHolder(tr.node, next)
+}
+
+func (l lock) releasesNodeAtomicallyAfterError(tr *trial) {
+	tr.a.nodes = []*redis.Client{tr.a.rdb}
+	tr.b.nodes = []*redis.Client{tr.b.rdb}
+	l.releasesAtomicallyAfterError(tr)
 }
 
 // hangLimit is how long a call may take while nodes hang. A timeout of exactly one second passes.

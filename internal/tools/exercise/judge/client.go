@@ -69,7 +69,7 @@ func (tr *trial) hang() {
 	tr.a.redisHangs.Store(true)
 }
 
-// step resumes the client until its next command, and returns a channel that is closed then.
+// step resumes the client until its next command. The channel is closed when it pauses again.
 func (c *client) step() <-chan struct{} {
 	paused := make(chan struct{})
 	c.PauseBefore(func([]string) bool {
