@@ -22,6 +22,9 @@ var ErrReported = errors.New("failed")
 
 // Tour implements make tour. It prints the saved timelines of the given chapters, or of all.
 func Tour(r *repo.Repo, chapters []string, out io.Writer) error {
+	if _, err := exec.LookPath("sh"); err != nil {
+		return plainTour(r, chapters, out)
+	}
 	const script = "internal/tools/runscenarios/tour.sh"
 	cmd := exec.Command("sh", append([]string{script}, chapters...)...)
 	cmd.Dir = r.Root
@@ -33,6 +36,27 @@ func Tour(r *repo.Repo, chapters []string, out io.Writer) error {
 		return ErrReported
 	}
 	return err
+}
+
+// plainTour is the tour for a system without sh. It has no colours and no paging.
+func plainTour(r *repo.Repo, chapters []string, out io.Writer) error {
+	if len(chapters) == 0 {
+		for _, ch := range r.Chapters {
+			chapters = append(chapters, ch.Number)
+		}
+	}
+	for _, number := range chapters {
+		ch, err := r.Chapter(number)
+		if err != nil {
+			return err
+		}
+		timelines, err := os.ReadFile(r.Path(ch.Dir + "/testdata/timelines.txt"))
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "Chapter %s\n\n%s", ch.Dir, timelines)
+	}
+	return nil
 }
 
 // RunWithOwnLock implements make 01, make 02 and so on. It checks that a chapter's scenarios still

@@ -59,6 +59,19 @@ func TestTourFollowsItsArguments(t *testing.T) {
 	assert.ErrorIs(t, Tour(r, []string{"99"}, io.Discard), ErrReported)
 }
 
+func TestTourNeedsNoShell(t *testing.T) {
+	r := repotest.Real(t)
+	t.Setenv("PATH", t.TempDir())
+	var all, one strings.Builder
+	require.NoError(t, Tour(r, nil, &all))
+	for _, ch := range r.Chapters {
+		assert.Contains(t, all.String(), recordedTimelines(t, r, ch))
+	}
+	require.NoError(t, Tour(r, []string{"3"}, &one))
+	assert.Equal(t, "Chapter 03-safe-release\n\n"+recordedTimelines(t, r, r.Chapters[2]), one.String())
+	assert.ErrorContains(t, Tour(r, []string{"99"}, io.Discard), `no chapter "99"`)
+}
+
 func TestRecordedTimelinesCoverEveryScenario(t *testing.T) {
 	r := repotest.Real(t)
 	for _, ch := range r.Chapters {
