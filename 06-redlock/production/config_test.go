@@ -222,6 +222,6 @@ func TestConfigClientsFailFastWhenNodesAreDown(t *testing.T) {
 	defer cancel()
 
 	_, err := locker.TryLock(ctx, name, time.Hour)
-	assert.ErrorContains(t, err, "connection refused")
+	assert.ErrorContains(t, err, "dial tcp")
 	assert.NoError(t, ctx.Err(), "TryLock does not wait for the request timeout")
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -40,6 +41,9 @@ func findChromium(t *testing.T) string {
 // startBrowser starts Chromium and closes it when the test ends.
 func startBrowser(t *testing.T) *browser {
 	t.Helper()
+	if runtime.GOOS == "windows" {
+		t.Skip("on Windows, Go cannot pass Chromium the pipes that control it")
+	}
 	program := findChromium(t)
 	dir, err := os.MkdirTemp("", "chromium-")
 	require.NoError(t, err)

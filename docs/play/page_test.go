@@ -3,8 +3,10 @@ package play_test
 
 import (
 	"fmt"
+	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,6 +16,17 @@ import (
 
 // Viewport widths in pixels.
 const phoneWidth, desktopWidth = 360, 1280
+
+// fileURL escapes an absolute path. One that starts with a drive letter needs a leading slash.
+func fileURL(path string) string {
+	u := url.URL{Scheme: "file", Path: "/" + strings.TrimPrefix(filepath.ToSlash(path), "/")}
+	return u.String()
+}
+
+func TestFileURL(t *testing.T) {
+	require.Equal(t, "file:///mes%20projets%20%C3%A9/a%231.html", fileURL("/mes projets é/a#1.html"))
+	require.Equal(t, "file:///C:/play/index.html", fileURL("C:/play/index.html"))
+}
 
 // The subtests share one browser, because it is slow to start, and so they share the saved
 // progress and the screen size too. Their JavaScript reads the global variables of play.js.
@@ -26,7 +39,7 @@ func TestPage(t *testing.T) {
 	}
 	path, err := filepath.Abs("index.html")
 	require.NoError(t, err)
-	page := "file://" + filepath.ToSlash(path)
+	page := fileURL(path)
 	b := startBrowser(t)
 	b.setScreen(desktopWidth, "light")
 	run := func(name string, test func(t *testing.T)) {

@@ -25,6 +25,9 @@ func runInTerminal(t *testing.T, command string) string {
 	if sim.RaceDetector {
 		t.Skip("the race detector does not cover the child process")
 	}
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip("sh is not installed")
+	}
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
 	cmd.Dir = "../.."
 	cmd.Env = append(os.Environ(), "NO_COLOR=1", "REDISLOCK_COLOUR=",

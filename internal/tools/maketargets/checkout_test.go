@@ -16,12 +16,19 @@ import (
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
+func skipWithout(t *testing.T, programs ...string) {
+	t.Helper()
+	for _, program := range programs {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skip(program, "is not installed")
+		}
+	}
+}
+
 // execInCheckout returns the output and exit status of a program, if it is installed.
 func execInCheckout(t *testing.T, program string, args ...string) (string, int) {
 	t.Helper()
-	if _, err := exec.LookPath(program); err != nil {
-		t.Skip(program, "is not installed")
-	}
+	skipWithout(t, program)
 	output, status, err := repotest.Real(t).Exec(repo.CleanEnv(), program, args...)
 	require.NoError(t, err)
 	return output, status
@@ -36,6 +43,7 @@ func runInCheckout(t *testing.T, program string, args ...string) string {
 }
 
 func TestMakeHelpIsGroupedAndFitsATerminal(t *testing.T) {
+	skipWithout(t, "sh", "awk")
 	help := runInCheckout(t, "make", "help")
 	assert.Regexp(t, `(?s)^Learn.*README.*go test .*make exercise .*make try .*make tour `, help)
 	assert.Regexp(t, `(?s)\nMaintain.*\n  make lint `, help)
@@ -60,6 +68,7 @@ func TestMakeDoesNotShiftArguments(t *testing.T) {
 
 // The tour is a shell script, so it cannot share the other targets' code.
 func TestMakeTourReadsTheChapterAsOtherTargetsDo(t *testing.T) {
+	skipWithout(t, "sh")
 	for _, target := range []string{"tour", "diff"} {
 		assert.Equal(t, runInCheckout(t, "make", target, "CH=03"),
 			runInCheckout(t, "make", target, "CH=3 "))
