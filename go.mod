@@ -2,6 +2,8 @@ module example.com/redislock
 
 go 1.26.0
 
+tool example.com/redislock/internal/tools/maketargets
+
 require (
 	github.com/alicebob/miniredis/v2 v2.40.0
 	github.com/creack/pty v1.1.24 // for the test of go test in a terminal

@@ -20,62 +20,69 @@ import (
 )
 
 type command struct {
-	name     string
-	args     string
-	summary  string
-	openRepo func() (*repo.Repo, error)
-	run      func(r *repo.Repo, args []string) error
+	name      string
+	variables string // those that it accepts, separated by spaces
+	summary   string
+	openRepo  func() (*repo.Repo, error)
+	run       func(r *repo.Repo, args arguments) error
 }
+
+const copyVariables = "CH DEST PKG WITH KEY_PREFIX FORCE"
 
 // commands lists what this program can do. Most make targets call the command of the same name.
 var commands = []command{
-	{"pages", "[PAGE...]", "rewrite the generated blocks (the default)", checkout, updatePages},
-	{"-check", "[PAGE...]", "report outdated blocks and broken references", checkout, checkPages},
-	{"tour", "[NN...]", "print the chapters' recorded timelines", anySource, showTour},
-	{"story", "NN", "run a chapter's scenarios and print the timelines", checkout, runScenarios},
-	{"break", "NN", "run a chapter's scenarios with the previous lock", checkout, runPreviousLock},
-	{"diff", "NN", "show what a chapter changes in the lock", checkout, showDiff},
+	{"exercise", "CH FORCE", "write a chapter's fix yourself (CH=01)", checkoutOrCopy, startExercise},
+	{"try", "CH", "test your solution to an exercise (CH=01)", checkout, trySolution},
+	{"solution", "CH", "compare your solution with the reference (CH=01)", checkout, compareSolution},
+	{"diff", "CH", "show what a chapter changes in the lock (CH=03)", checkout, showDiff},
+	{"tour", "CH", "print the chapters' timelines (or only CH=03)", anySource, showTour},
+	{"story", "CH", `run a chapter's scenarios (CH=03); "03" does the same`, checkout, runScenarios},
+	{"break", "CH", "run them with the previous lock (CH=03)", checkout, runPreviousLock},
+	{"mutate", "CH N", "watch tests catch bugs in a lock (CH=03 N=1)", checkout, mutate},
 	{"explore", "", "find each lock's shortest unsafe interleaving", checkout, explore},
-	{"mutate", "[NN [N]]", "check that tests catch mutations (alias: breakit)", checkout, mutate},
-	{"exercise", "NN", "create a file with functions for you to write", checkoutOrCopy, startExercise},
-	{"try", "NN", "test your solution to an exercise", checkout, trySolution},
-	{"solution", "NN", "compare your solution with the reference", checkout, compareSolution},
-	{"exercises", "[NN]", "check the exercises themselves", checkout, checkExercises},
-	{"copy", "", "copy the repository out of Go's module cache", anySource, copyRepo},
-	{"copylock", "NN DEST [PKG]", "copy a chapter's lock.go (make copy)", anySource, copyLock},
-	{"lift", "NN DEST [PKG [WITH]]", "copy a production lock", anySource, liftLock},
+	{"copy", copyVariables, "copy a lock.go (CH=04 DEST=../shop/lock PKG=lock)", anySource, copyLock},
+	{"lift", copyVariables, "copy a production lock instead", anySource, liftLock},
+	{"test", "", "print the go command that runs all tests", checkout, suggestTest},
+	{"play", "CH", "print the go command that starts the game", checkout, suggestPlay},
+	{"run", "CH ADDRS TTL", "print the go command that holds a lock (CH=04)", checkout, suggestRun},
+	{"demo", "", "print the go command that starts the demo", checkout, suggestDemo},
+	{"copyrepo", "", `copy this repository; a bare "copy" does the same`, anySource, copyRepo},
+	{"pages", "", "rewrite the pages' generated blocks (the default)", checkout, updatePages},
+	{"-check", "", "report outdated blocks and broken references", checkout, checkPages},
+	{"exercises", "CH", "check the exercises themselves", checkout, checkExercises},
 }
 
-func updatePages(r *repo.Repo, pages []string) error {
-	return docgen.Update(r, pages, os.Stdout)
+func updatePages(r *repo.Repo, args arguments) error {
+	return docgen.Update(r, args.positional, os.Stdout)
 }
 
-func checkPages(r *repo.Repo, pages []string) error {
+func checkPages(r *repo.Repo, args arguments) error {
+	pages := args.positional
 	return errors.Join(docgen.Check(r, pages, os.Stdout), doccheck.Check(r.Root, pages...))
 }
 
-func showTour(r *repo.Repo, chapters []string) error {
-	return runscenarios.Tour(r, chapters, os.Stdout)
+func showTour(r *repo.Repo, args arguments) error {
+	return runscenarios.Tour(r, args.chapters(), os.Stdout)
 }
 
-func runScenarios(r *repo.Repo, args []string) error {
-	ch, err := oneChapter(r, args, "make 03")
+func runScenarios(r *repo.Repo, args arguments) error {
+	ch, err := oneChapter(r, args.chapters(), "make 03")
 	if err != nil {
 		return err
 	}
 	return runscenarios.RunWithOwnLock(r, ch, os.Stdout, term.Stdout)
 }
 
-func runPreviousLock(r *repo.Repo, args []string) error {
-	ch, err := oneChapter(r, args, "make break CH=03")
+func runPreviousLock(r *repo.Repo, args arguments) error {
+	ch, err := oneChapter(r, args.chapters(), "make break CH=03")
 	if err != nil {
 		return err
 	}
 	return runscenarios.RunWithPreviousLock(r, ch, os.Stdout, term.Stdout)
 }
 
-func showDiff(r *repo.Repo, args []string) error {
-	ch, err := oneChapter(r, args, "make diff CH=03")
+func showDiff(r *repo.Repo, args arguments) error {
+	ch, err := oneChapter(r, args.chapters(), "make diff CH=03")
 	if err != nil {
 		return err
 	}
@@ -90,13 +97,13 @@ func showDiff(r *repo.Repo, args []string) error {
 	return chapterdiff.Show(r, d, os.Stdout, term.Stdout)
 }
 
-func explore(r *repo.Repo, _ []string) error {
+func explore(r *repo.Repo, _ arguments) error {
 	return runscenarios.Explore(r, os.Stdout, term.Stdout)
 }
 
 // mutate checks the mutations of all chapters or of one, or shows a single mutation in detail.
-func mutate(r *repo.Repo, args []string) error {
-	chapter, number := arg(args, 0), arg(args, 1)
+func mutate(r *repo.Repo, args arguments) error {
+	chapter, number := args.value("CH", 0), args.value("N", 1)
 	if chapter == "" && number == "" {
 		return checkMutations(r, r.Chapters...)
 	}
@@ -119,15 +126,15 @@ func checkMutations(r *repo.Repo, chapters ...repo.Chapter) error {
 	return errors.Join(errs...)
 }
 
-func startExercise(r *repo.Repo, args []string) error {
+func startExercise(r *repo.Repo, args arguments) error {
 	e, err := oneExercise(r, args, "make exercise CH=03")
 	if err != nil {
 		return err
 	}
-	return e.Start(os.Stdout, forced())
+	return e.Start(os.Stdout, args.forced())
 }
 
-func trySolution(r *repo.Repo, args []string) error {
+func trySolution(r *repo.Repo, args arguments) error {
 	e, err := oneExercise(r, args, "make try CH=03")
 	if err != nil {
 		return err
@@ -135,7 +142,7 @@ func trySolution(r *repo.Repo, args []string) error {
 	return e.Try(os.Stdout, term.Stdout)
 }
 
-func compareSolution(r *repo.Repo, args []string) error {
+func compareSolution(r *repo.Repo, args arguments) error {
 	e, err := oneExercise(r, args, "make solution CH=03")
 	if err != nil {
 		return err
@@ -143,47 +150,36 @@ func compareSolution(r *repo.Repo, args []string) error {
 	return e.Compare(os.Stdout, term.Stdout)
 }
 
-func checkExercises(r *repo.Repo, chapters []string) error {
-	return exercise.CheckJudges(r, chapters, os.Stdout)
+func checkExercises(r *repo.Repo, args arguments) error {
+	return exercise.CheckJudges(r, args.chapters(), os.Stdout)
 }
 
-func copyRepo(r *repo.Repo, _ []string) error {
+func copyRepo(r *repo.Repo, _ arguments) error {
 	_, err := copyAndAnnounce(r)
 	return err
 }
 
-func copyLock(r *repo.Repo, args []string) error {
+func copyLock(r *repo.Repo, args arguments) error {
 	return copylock.Copy(r, copyOptions(args), os.Stdout)
 }
 
-func liftLock(r *repo.Repo, args []string) error {
+func liftLock(r *repo.Repo, args arguments) error {
 	return copylock.Lift(r, copyOptions(args), os.Stdout)
 }
 
-func copyOptions(args []string) copylock.Options {
+func copyOptions(args arguments) copylock.Options {
 	opts := copylock.Options{
-		Lock:    arg(args, 0),
-		Dest:    arg(args, 1),
-		Package: arg(args, 2),
-		With:    arg(args, 3),
-		Force:   forced(),
+		Lock:    args.value("CH", 0),
+		Dest:    args.value("DEST", 1),
+		Package: args.value("PKG", 2),
+		With:    args.value("WITH", 3),
+		Force:   args.forced(),
 	}
-	if prefix, set := os.LookupEnv("KEY_PREFIX"); set {
+	if prefix, set := args.lookup("KEY_PREFIX"); set {
 		opts.KeyPrefix = &prefix
 	}
 	return opts
 }
-
-// arg returns args[i]. An omitted argument is empty, as when make passes it.
-func arg(args []string, i int) string {
-	if i >= len(args) {
-		return ""
-	}
-	return args[i]
-}
-
-// forced reports whether make was given FORCE=1, which allows a command to replace files.
-func forced() bool { return os.Getenv("FORCE") == "1" }
 
 // oneChapter returns the single chapter that args names. Its errors suggest the example command.
 func oneChapter(r *repo.Repo, args []string, example string) (repo.Chapter, error) {
@@ -197,8 +193,8 @@ func oneChapter(r *repo.Repo, args []string, example string) (repo.Chapter, erro
 	return ch, nil
 }
 
-func oneExercise(r *repo.Repo, args []string, example string) (*exercise.Exercise, error) {
-	ch, err := oneChapter(r, args, example)
+func oneExercise(r *repo.Repo, args arguments, example string) (*exercise.Exercise, error) {
+	ch, err := oneChapter(r, args.chapters(), example)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,7 @@
-// Maketargets is the program behind most make targets. It parses the command line (commands.go) and
-// leaves the work to the packages beside it.
+// Maketargets is the program behind most make targets. It also stands in for make, as in
+// "go tool maketargets try CH=03". It leaves the work to the packages beside it (commands.go).
 //
-// Run "go run ./internal/tools/maketargets help" for the list of commands.
+// Run "go tool maketargets help" for the list of commands.
 package main
 
 import (
@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"example.com/redislock/internal/tools/runscenarios"
@@ -17,7 +18,7 @@ import (
 const defaultCommand = "pages"
 
 // aliases maps other spellings to the names of commands.
-var aliases = map[string]string{"breakit": "mutate", "--check": "-check"}
+var aliases = map[string]string{"breakit": "mutate", "copylock": "copy", "--check": "-check"}
 
 func main() {
 	err := withTempDir(func() error { return run(os.Args[1:]) })
@@ -30,11 +31,8 @@ func main() {
 	os.Exit(1)
 }
 
-func run(args []string) error {
-	name := defaultCommand
-	if len(args) > 0 {
-		name, args = args[0], args[1:]
-	}
+func run(words []string) error {
+	name, args := parse(expand(words))
 	if name == "help" || name == "-h" || name == "--help" {
 		fmt.Println(usage())
 		return nil
@@ -43,11 +41,28 @@ func run(args []string) error {
 	if err != nil {
 		return err
 	}
+	if err := args.check(strings.Fields(c.variables)); err != nil {
+		return err
+	}
 	r, err := c.openRepo()
 	if err != nil {
 		return err
 	}
 	return c.run(r, args)
+}
+
+// expand spells out the two short forms: a bare "copy", and a chapter's number.
+func expand(words []string) []string {
+	if len(words) != 1 {
+		return words
+	}
+	if words[0] == "copy" {
+		return []string{"copyrepo"}
+	}
+	if _, err := strconv.Atoi(words[0]); err == nil {
+		return []string{"story", words[0]}
+	}
+	return words
 }
 
 func findCommand(name string) (command, error) {
@@ -61,9 +76,9 @@ func findCommand(name string) (command, error) {
 }
 
 func usage() string {
-	lines := []string{"usage: go run ./internal/tools/maketargets [COMMAND]", ""}
+	lines := []string{"usage: go tool maketargets COMMAND [NAME=VALUE...]", ""}
 	for _, c := range commands {
-		lines = append(lines, fmt.Sprintf("  %-27s%s", c.name+" "+c.args, c.summary))
+		lines = append(lines, fmt.Sprintf("  %-11s%s", c.name, c.summary))
 	}
 	return strings.Join(lines, "\n")
 }
