@@ -24,6 +24,9 @@ func TestFaultsOnARealServer(t *testing.T) {
 	} {
 		t.Run(outcome, func(t *testing.T) {
 			t.Parallel()
+			if outcome == "refused" {
+				redistest.NeedVersion(t, "6.2.7", "min-replicas-to-write in scripts")
+			}
 			server := redistest.Start(t)
 			// The hook sees a timeout only when go-redis gives up.
 			rdb := connect(t, &redis.Options{Addr: server.Addr(), ReadTimeout: time.Second})

@@ -86,6 +86,7 @@ const database = 1
 
 // startWithUser starts a server that has the user shop, and returns an unrestricted client.
 func startWithUser(t *testing.T, rules string) *redis.Client {
+	redistest.NeedVersion(t, "7", "the documented ACL rules")
 	admin := redis.NewClient(&redis.Options{Addr: redistest.Start(t).Addr(), DB: database})
 	t.Cleanup(func() { _ = admin.Close() })
 	rules = "on >pw " + rules + " " + production.OptionRules

@@ -14,6 +14,7 @@ import (
 // After a planned failover, B uses the new primary, but A is still connected to the old one, which
 // is now a replica. Only replica-read-only keeps A out.
 func TestWritableReplicaGrantsTheLockTwice(t *testing.T) {
+	redistest.NeedVersion(t, "6.2", "FAILOVER")
 	t.Parallel()
 	for _, ch := range []locks.Chapter{
 		locks.SafeRelease.Small(), locks.Watchdog.Small(), locks.Reentrant.Small(),

@@ -31,6 +31,7 @@ func TestSplitBrainGrantsTheLockTwice(t *testing.T) {
 // acquired before then can still have two holders.
 // Covers F1 in docs/faults.md.
 func TestMinReplicasOnlyShortensSplitBrain(t *testing.T) {
+	redistest.NeedVersion(t, "6.2.7", "min-replicas-to-write in scripts")
 	t.Parallel()
 	group := redistest.StartPartitionableGroup(t)
 	minority, majority := group.Primary.Client(t), group.Client(t)

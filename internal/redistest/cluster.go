@@ -25,6 +25,7 @@ func StartCluster(t T) *Cluster {
 // StartCluster is like the function [StartCluster].
 func (c Config) StartCluster(t T) *Cluster {
 	t.Helper()
+	NeedVersion(t, "7", "cluster-port")
 	var nodes []*Server
 	for i := range 3 {
 		busPort, err := freePort() // the default, port+10000, may belong to another process

@@ -1,9 +1,11 @@
 package redistest
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -16,11 +18,16 @@ func FindProgram(t T, requireEnv, skipMessage string, names ...string) string {
 	if path, ok := lookPath(names); ok {
 		return path
 	}
+	skipOrFail(t, requireEnv, skipMessage)
+	return ""
+}
+
+func skipOrFail(t T, requireEnv, skipMessage string) {
+	t.Helper()
 	if os.Getenv(requireEnv) == "1" {
 		t.Fatal(requireEnv + "=1, but there is " + skipMessage)
 	}
 	t.Skip(skipMessage)
-	return ""
 }
 
 func lookPath(names []string) (path string, ok bool) {
@@ -32,6 +39,8 @@ func lookPath(names []string) (path string, ok bool) {
 	return "", false
 }
 
+const requireRedis = "REDISLOCK_REQUIRE_REDIS"
+
 var serverPrograms = []string{"redis-server", "valkey-server"}
 
 // Available returns the server program that Start would run.
@@ -39,8 +48,33 @@ func Available() (path string, ok bool) { return lookPath(serverPrograms) }
 
 func serverProgram(t T) string {
 	t.Helper()
+	if _, isProgram := t.(*Scope); !isProgram && !CanHang {
+		skipOrFail(t, requireRedis, "no SIGSTOP on this system, which the real-server tests need")
+	}
 	const skipMessage = "no redis-server: apt-get install redis-server, or brew install redis"
-	return FindProgram(t, "REDISLOCK_REQUIRE_REDIS", skipMessage, serverPrograms...)
+	return FindProgram(t, requireRedis, skipMessage, serverPrograms...)
+}
+
+// NeedVersion treats a server that is older than oldest, such as "6.2.7", like a missing one. The
+// feature says what the test needs that version for.
+func NeedVersion(t T, oldest, feature string) {
+	t.Helper()
+	serverProgram(t) // skips or fails the test if there is none
+	installed, err := Version()
+	if err != nil {
+		t.Fatalf("redistest: read the server's version: %v", err)
+	}
+	_, number, _ := strings.Cut(installed, " ")
+	if slices.Compare(parseVersion(number), parseVersion(oldest)) < 0 {
+		skipOrFail(t, requireRedis,
+			fmt.Sprintf("no Redis %s or later for %s: found %s", oldest, feature, installed))
+	}
+}
+
+func parseVersion(number string) []int {
+	var major, minor, patch int
+	_, _ = fmt.Sscanf(number, "%d.%d.%d", &major, &minor, &patch) // An omitted part is 0.
+	return []int{major, minor, patch}
 }
 
 // Version returns the server's name and version, such as "redis-server 7.0.15".

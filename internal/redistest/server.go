@@ -40,7 +40,7 @@ type Server struct {
 // The args override the defaults, as in Start(t, "--appendonly", "yes"). They must not set port,
 // bind, dir or a password.
 //
-// If Redis is not installed, the test is skipped, or fails if REDISLOCK_REQUIRE_REDIS=1.
+// Without Redis, and on Windows, the test is skipped, or fails if REDISLOCK_REQUIRE_REDIS=1.
 func Start(t T, args ...string) *Server {
 	t.Helper()
 	return Config{Args: args}.Start(t)

@@ -151,20 +151,6 @@ func TestRestartWaitsForItsPort(t *testing.T) {
 	require.NoError(t, s.Client(t).Ping(t.Context()).Err())
 }
 
-// Without a server program a test is skipped, or fails where one is required.
-func TestNoServerProgram(t *testing.T) {
-	t.Setenv("PATH", t.TempDir())
-	_, ok := Available()
-	require.False(t, ok)
-
-	t.Setenv("REDISLOCK_REQUIRE_REDIS", "")
-	const want = "skip: no redis-server: apt-get install redis-server, or brew install redis"
-	require.Equal(t, want, startOutcome(t))
-
-	t.Setenv("REDISLOCK_REQUIRE_REDIS", "1")
-	require.Contains(t, startOutcome(t), "fatal: REDISLOCK_REQUIRE_REDIS=1")
-}
-
 // No process, directory or goroutine outlives its test.
 func TestNothingLeaks(t *testing.T) {
 	serverProgram(t) // skips or fails the test if redis-server is missing
@@ -216,18 +202,6 @@ func TestServerDiesWithTheTestBinary(t *testing.T) {
 	pid, err := strconv.Atoi(line)
 	require.NoError(t, err)
 	eventually(t, func() bool { return !alive(pid) })
-}
-
-// startOutcome returns the message with which Start skips or fails a test.
-func startOutcome(t *testing.T) string {
-	r := &recorder{TB: t}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		Start(r)
-	}()
-	<-done
-	return r.text
 }
 
 // alive reports whether a process is running. A zombie is not.

@@ -4,7 +4,7 @@ package redistest
 
 import "os"
 
-// Redis does not run on these systems, so Start skips a test before it can call Hang.
+// On these systems, Start skips a test before it can call Hang. A program must check CanHang.
 const noSignals = "redistest: Hang and Resume need SIGSTOP, which this system does not have"
 
 // CanHang reports whether Hang and Resume work on this system.

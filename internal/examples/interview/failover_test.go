@@ -58,6 +58,7 @@ func TestPlannedFailoverWhileTheLockIsHeld(t *testing.T) {
 
 // FAILOVER waits for a lagging replica to catch up, so the new primary has the lock.
 func TestFailoverCommandWaitsForTheReplica(t *testing.T) {
+	redistest.NeedVersion(t, "6.2", "FAILOVER")
 	ctx := t.Context()
 	primary := redistest.Start(t, "--repl-diskless-sync-delay", "0")
 	link := redistest.NewLink(t, primary.Addr())

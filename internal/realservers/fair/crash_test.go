@@ -39,6 +39,7 @@ func TestKilledWaiterIsDroppedFromTheQueue(t *testing.T) {
 // Eight processes contend while they are killed or paused at random points. Mutual exclusion
 // holds, no live waiter is overtaken, and the others make progress.
 func TestRandomKillsKeepExclusionAndOrder(t *testing.T) {
+	redistest.NeedVersion(t, "6.2", "the workers' SET PXAT and GETDEL")
 	t.Parallel()
 	const backoff = workerTTL / 5 // a queue entry then lasts a little longer than the lock
 	server := redistest.Start(t)

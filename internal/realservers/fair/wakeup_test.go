@@ -55,6 +55,7 @@ func TestReleaseWakesAWaiterOfTheSameClient(t *testing.T) {
 
 // A user without pub/sub permissions falls back to polling, and keeps its queue position.
 func TestWaiterWithoutPubSubPermissionPolls(t *testing.T) {
+	redistest.NeedVersion(t, "6.2", "ACL rules on channels")
 	server := redistest.Start(t)
 	admin := server.Client(t)
 	require.NoError(t, admin.ACLSetUser(ctx, "app", "on", ">pw", "resetchannels",

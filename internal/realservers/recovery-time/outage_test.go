@@ -19,6 +19,7 @@ import (
 // The replica is promoted, and the DNS name follows. Open connections stay on the old primary.
 // Covers C2 in docs/faults.md.
 func TestPlannedFailoverLosesNoLock(t *testing.T) {
+	redistest.NeedVersion(t, "6.2", "FAILOVER")
 	forEachChapter(t, chapters(), persistent, func(t *testing.T, f fixture) {
 		var replicas []*redistest.Server
 		for _, server := range f.servers {

@@ -19,6 +19,7 @@ import (
 // out, whether its work ends first or a renewal comes first. Over TLS, go-redis does not notice
 // that the connection is closed, so the first command fails and is sent again.
 func TestLostLockIsReported(t *testing.T) {
+	needManagedServers(t)
 	t.Parallel()
 	var wg sync.WaitGroup
 	for name, tc := range map[string]struct {

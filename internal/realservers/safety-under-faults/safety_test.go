@@ -55,6 +55,7 @@ func TestMain(m *testing.M) {
 // a silent connection, a failing proxy or a slow node, a production lock leaves no key behind.
 // Covers C1, C2, C3, C11, C12, F3 in docs/faults.md.
 func TestLocksStaySafe(t *testing.T) {
+	needManagedServers(t)
 	t.Parallel()
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, concurrentCases())

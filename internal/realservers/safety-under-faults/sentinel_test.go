@@ -24,6 +24,7 @@ import (
 func TestEverySentinelSettingIsNeeded(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	skipIfSentinelClientCanDeadlock(t)
+	needManagedServers(t)
 	t.Parallel()
 	hang := func(_ *testing.T, s *redistest.Server) { s.Hang() }
 	t.Run("no reply", func(t *testing.T) {

@@ -36,6 +36,11 @@ func managed() redistest.Config {
 	return config
 }
 
+func needManagedServers(t *testing.T) {
+	t.Helper()
+	redistest.NeedVersion(t, "7", "the documented ACL rules")
+}
+
 func withoutTLS(config redistest.Config) redistest.Config {
 	config.TLS = false
 	return config
