@@ -30,6 +30,11 @@ const deleteThenRestore = `
 // ownKeyIsBusy brings back chapter 03's bug.
 var ownKeyIsBusy = edit{"acquireScript", "redis.call('GET', key) == token", "false"}
 
+// onRetry makes acquireScript run a command when it finds its own token.
+func onRetry(command string) []edit {
+	return []edit{{"acquireScript", "== token then", "== token then redis.call(" + command + ")"}}
+}
+
 // setThenGet precedes chapter 03's Acquire with one that runs finish if SET NX is refused.
 func setThenGet(finish string) []edit {
 	return []edit{{"Acquire", "return rdb.Eval", `
@@ -97,6 +102,10 @@ var causes = map[string]string{
 	"GETDEL then restore":               "Restoring the key is too late",
 	"GET, GETDEL, then restore":         "Restoring the key is too late",
 	"GET then DEL":                      "checks with one command",
+	"retry runs EXPIRE":                 "take seconds",
+	"retry runs SET without PX":         "SET without PX",
+	"retry removes the TTL":             "finds its own token",
+	"Eval outlives the timeout":         "go-redis resends",
 }
 
 var mistakes = map[string][]mistake{
@@ -243,6 +252,8 @@ var mistakes = map[string][]mistake{
 		{"own key reported as busy", "Acquire succeeds when a lost reply causes a retry", []edit{
 			ownKeyIsBusy,
 		}},
+		{"retry runs EXPIRE", "the right TTL", onRetry("'EXPIRE', key, ttl")},
+		{"retry runs SET without PX", "the right TTL", onRetry("'SET', key, token")},
 		{"late release reported as done", "Release never deletes another client's key", []edit{
 			{"Release", "return rdb.Eval", tokenCheckInGo + "return true, rdb.Eval"},
 			{"Release", ".Bool()", ".Err()"},
@@ -429,6 +440,16 @@ var mistakes = map[string][]mistake{
 				"if redis.call('HSET', key, token, owner) == 0 then return 0 end",
 			},
 		}},
+		{"retry runs EXPIRE", "adds no hold, and leaves the right TTL", []edit{
+			{"acquireScript", "local current", `
+				if redis.call('HEXISTS', key, token) == 1 then return redis.call('EXPIRE', key, ttl) end
+				local current`},
+		}},
+		{"retry removes the TTL", "adds no hold, and leaves the right TTL", []edit{
+			{"acquireScript", "local current", `
+				if redis.call('HEXISTS', key, token) == 1 then redis.call('PERSIST', key) return 1 end
+				local current`},
+		}},
 		{"holds counted per owner", "An old token cannot release a newer lock", []edit{
 			{"acquireScript", "'HVALS'", "'HKEYS'"},
 			{"acquireScript", "'HSET', key, token, owner", "'HINCRBY', key, owner, 1"},
@@ -612,6 +633,9 @@ var mistakes = map[string][]mistake{
 				if err == nil && len(votes) == 0 { return deadline, false, nil }
 				if err == nil &&`},
 		}},
+		{"Eval outlives the timeout", "is not resent after the rollback", []edit{
+			{"broadcast", "node.Eval(ctx,", "node.Eval(context.WithoutCancel(ctx),"},
+		}},
 		{"each reply restarts the timeout", "even if several nodes are slow", []edit{
 			{"broadcast", "<-ctx.Done():", "<-time.After(nodeTimeout):"},
 			{"broadcast", "append(errs, ctx.Err())", `append(errs, ctx.Err())
@@ -670,6 +694,8 @@ var mistakes = map[string][]mistake{
 		{"resent acquire reported as busy", "Acquire succeeds when a lost reply", []edit{
 			ownKeyIsBusy,
 		}},
+		{"retry runs EXPIRE", "the right TTL", onRetry("'EXPIRE', key, ttl")},
+		{"retry runs SET without PX", "the right TTL", onRetry("'SET', key, token")},
 		{"resent acquire returns 1", "A resent Acquire also gets a higher fence", []edit{
 			{"acquireScript", "tonumber(redis.call('GET', counter))", "1"},
 		}},

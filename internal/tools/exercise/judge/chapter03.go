@@ -44,7 +44,8 @@ func (l lock) atomicReleaseRequirements() []requirement {
 
 func (l lock) resendRequirements() []requirement {
 	return []requirement{
-		{"Acquire succeeds when a lost reply causes a retry", l.survivesLostReply},
+		{"Acquire succeeds when a lost reply causes a retry, and leaves the right TTL",
+			l.survivesLostReply},
 		{"If Redis fails after a lost reply, Acquire returns the error", l.resendReturnsErrors},
 		{"A retried Acquire never changes another client's key", l.resendsAtomically},
 	}
@@ -110,7 +111,20 @@ func (tr *trial) stepThroughRelease(release *call) {
 func (l lock) survivesLostReply(tr *trial) {
 	tr.suspect("go-redis resends the command, and NX then finds the client's own key. Treat a " +
 		"key that holds your token as success.")
-	l.acquireWithLostReply(tr, tr.a.newHold())
+	start := time.Now()
+	if l.acquireWithLostReply(tr, tr.a.newHold()) {
+		tr.expectTTLAfterRetry(start)
+	}
+}
+
+// expectTTLAfterRetry accepts a TTL that began at any time since start, because a retry may leave
+// the TTL alone or reset it.
+func (tr *trial) expectTTLAfterRetry(start time.Time) {
+	tr.suspect("When Acquire finds its own token, it sets a wrong TTL, or removes the TTL as a " +
+		"SET without PX does. Leave the TTL as it is.")
+	if left := tr.node.TTL(key); left < ttl-time.Since(start) || left > ttl {
+		tr.expectTTL(tr.node, ttl)
+	}
 }
 
 // acquireWithLostReply reports whether go-redis resent the command. Inside WATCH it cannot, and

@@ -53,7 +53,7 @@ func (l lock) reentryRequirements() []requirement {
 		{"The owner can acquire the lock again", l.reenters},
 		{"Only the last Release frees the lock", l.freesAfterLastRelease},
 		{"A nested Acquire extends the TTL but never shortens it", l.keepsLongerTTL},
-		{"A retried Acquire adds no hold", l.acquireIsIdempotent},
+		{"A retried Acquire adds no hold, and leaves the right TTL", l.acquireIsIdempotent},
 		{"A retried Release removes no other hold", l.releaseIsIdempotent},
 	}, l.atomicReleaseRequirements())
 }
@@ -109,12 +109,16 @@ func (l lock) keepsLongerTTL(tr *trial) {
 }
 
 func (l lock) acquireIsIdempotent(tr *trial) {
-	tr.suspect("Acquire counts the holds, or treats HSET's 0 for an existing field as busy. " +
-		"Store each hold's token.")
+	const countsHolds = "Acquire counts the holds, or treats HSET's 0 for an existing field as " +
+		"busy. Store each hold's token."
+	tr.suspect(countsHolds)
+	start := time.Now()
 	holds := []*hold{l.mustAcquire(tr, tr.a), l.mustAcquire(tr, tr.a)}
 	for _, h := range holds {
 		l.acquire(tr, h).expect(true, "it is a retry with the same token")
 	}
+	tr.expectTTLAfterRetry(start)
+	tr.suspect(countsHolds)
 	for _, h := range holds {
 		l.release(tr, h).expect(true, "this hold had not been released yet")
 	}

@@ -22,6 +22,7 @@ func (l lock) cleanupRequirements() []requirement {
 		{"A rollback never overtakes the acquire that it undoes, even if ctx is cancelled",
 			l.rollsBackInOrder},
 		{"Release never overtakes the acquire on a slow node", l.releasesInOrder},
+		{"A lost acquire is not resent after the rollback", l.stopsResending},
 	}
 }
 
@@ -137,5 +138,23 @@ func (l lock) releasesInOrder(tr *trial) {
 	})
 	deliver()
 	c.expect(true, "all nodes are free and healthy")
+	tr.expectNoKeys(nodes, h)
+}
+
+func (l lock) stopsResending(tr *trial) {
+	tr.suspect("broadcast stops waiting, but the context that it gave to go-redis is never " +
+		"cancelled, so go-redis resends the request after its ReadTimeout. Give it a context " +
+		"with the timeout.")
+	const readTimeout = 5 * time.Second
+	nodes := tr.connectNodes(3, func(opts *redis.Options) { opts.ReadTimeout = readTimeout })
+	other := tr.b.newHold()
+	for i := 1; i < len(nodes); i++ {
+		tr.set(tr.b.nodes[i], other)
+		tr.a.nodes[i].AddHook(sim.Delay(time.Millisecond))
+	}
+	tr.a.DeliverLate(anyCommand) // The first request goes to the free node, and never arrives.
+	h := tr.a.newHold()
+	l.acquire(tr, h).expectFailure("B has two of the three nodes")
+	tr.sleep(2 * readTimeout)
 	tr.expectNoKeys(nodes, h)
 }

@@ -14,6 +14,7 @@ func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string
 	keys []string, args ...any) (votes []int64, err error) {
 	replies := 0
 	for _, node := range nodes {
+		ctx, cancel := context.WithCancel(ctx)
 		done := make(chan *redis.Cmd, 1)
 		go func() { done <- redis.NewScript(script).Run(ctx, node, keys, args...) }()
 		select {
@@ -26,6 +27,7 @@ func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string
 				votes = append(votes, vote)
 			}
 		}
+		cancel()
 	}
 	if replies < quorum(nodes) {
 		return votes, errors.New("outage")
