@@ -24,7 +24,8 @@ func hintFor(ctx context.Context, node *redis.Options, err error) string {
 	case strings.Contains(message, "unknown command"):
 		return sentinelHint(ctx, node)
 	case strings.Contains(message, "x509:"):
-		return "The certificate is not trusted. For a private CA, set SSL_CERT_FILE=$PWD/ca.pem."
+		return "The certificate is not trusted. For a private CA, set SSL_CERT_FILE=$PWD/ca.pem " +
+			"on Linux; elsewhere, add the CA to the system's trust store."
 	case node.Network == "unix" || strings.Contains(message, "dial tcp"):
 		return "" // TLS is not the problem
 	case node.TLSConfig == nil && acceptsTLS(ctx, node.Addr):
