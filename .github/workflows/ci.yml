@@ -1,4 +1,4 @@
-# Checks each push and pull request. Together, the jobs run all parts of .ci/run.
+# Checks each push and pull request. Together, the test jobs run all parts of .ci/run.
 name: ci
 on:
   push:
@@ -32,3 +32,25 @@ jobs:
           check-latest: true
           cache: false # the jobs build different things, but would share one cache key
       - run: .ci/run ${{ matrix.parts }}
+
+  # What a reader does with Go alone. The chapter's own lock stands in for the reader's solution.
+  reader:
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: '1.26'
+          check-latest: true
+          cache: false
+      - run: >-
+          go test ./01-naive-setnx ./02-set-nx-px ./03-safe-release ./04-watchdog ./05-reentrant
+          ./06-redlock ./07-failover-demo
+      - run: go tool maketargets exercise CH=03
+      - run: cp 03-safe-release/lock.go _exercise/03-safe-release/lock.go
+      - run: go tool maketargets try CH=03
