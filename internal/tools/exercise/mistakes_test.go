@@ -103,7 +103,7 @@ var causes = map[string]string{
 	"GET, GETDEL, then restore":         "Restoring the key is too late",
 	"GET then DEL":                      "checks with one command",
 	"retry runs EXPIRE":                 "take seconds",
-	"retry runs SET without PX":         "SET without PX",
+	"retry runs SET without PX":         "rewrites the key without one",
 	"retry removes the TTL":             "finds its own token",
 	"Eval outlives the timeout":         "go-redis resends",
 }

@@ -120,11 +120,12 @@ func (l lock) survivesLostReply(tr *trial) {
 // expectTTLAfterRetry accepts a TTL that began at any time since start, because a retry may leave
 // the TTL alone or reset it.
 func (tr *trial) expectTTLAfterRetry(start time.Time) {
-	tr.suspect("When Acquire finds its own token, it sets a wrong TTL, or removes the TTL as a " +
-		"SET without PX does. Leave the TTL as it is.")
-	if left := tr.node.TTL(key); left < ttl-time.Since(start) || left > ttl {
-		tr.expectTTL(tr.node, ttl)
+	tr.suspect("When Acquire finds its own token, it sets a wrong TTL, or rewrites the key " +
+		"without one. A retry can leave the key as it is.")
+	if left := tr.node.TTL(key); ttl-time.Since(start) <= left && left <= ttl {
+		return
 	}
+	tr.expectTTL(tr.node, ttl) // allows for rounding, and describes any other difference
 }
 
 // acquireWithLostReply reports whether go-redis resent the command. Inside WATCH it cannot, and

@@ -142,9 +142,8 @@ func (l lock) releasesInOrder(tr *trial) {
 }
 
 func (l lock) stopsResending(tr *trial) {
-	tr.suspect("broadcast stops waiting, but the context that it gave to go-redis is never " +
-		"cancelled, so go-redis resends the request after its ReadTimeout. Give it a context " +
-		"with the timeout.")
+	tr.suspect("A request's context is still live after broadcast has stopped waiting, so " +
+		"go-redis resends the request, or your own retry does. Put nodeTimeout on that context.")
 	const readTimeout = 5 * time.Second
 	nodes := tr.connectNodes(3, func(opts *redis.Options) { opts.ReadTimeout = readTimeout })
 	other := tr.b.newHold()
