@@ -49,7 +49,7 @@ func (a arguments) check(known []string) error {
 		}
 	}
 	if len(a.variables) > 0 && len(a.positional) > 0 {
-		return fmt.Errorf("unexpected %q: write NAME=VALUE, in quotes if it contains a space",
+		return fmt.Errorf("unexpected %q: write NAME=VALUE, in double quotes if it contains a space",
 			a.positional[0])
 	}
 	return nil

@@ -80,7 +80,8 @@ func TestVariableNeedsACommand(t *testing.T) {
 
 func TestBareCopyCopiesTheRepository(t *testing.T) {
 	t.Chdir(repotest.New(t, nil).Root)
-	assert.ErrorContains(t, run([]string{"copy"}), "already a writable copy of the repository")
+	assert.ErrorContains(t, run([]string{"copy"}),
+		"already a writable copy of the repository\nTo copy a lock: make copy CH=04")
 }
 
 func TestSuggestedCommands(t *testing.T) {

@@ -47,8 +47,8 @@ var commands = []command{
 	{"run", "CH ADDRS TTL", "print the go command that holds a lock (CH=04)", checkout, suggestRun},
 	{"demo", "", "print the go command that starts the demo", checkout, suggestDemo},
 	{"copyrepo", "", `copy this repository; a bare "copy" does the same`, anySource, copyRepo},
-	{"pages", "", "rewrite the pages' generated blocks (the default)", checkout, updatePages},
-	{"-check", "", "report outdated blocks and broken references", checkout, checkPages},
+	{"pages", "", "rewrite the generated blocks (PAGE...); the default", checkout, updatePages},
+	{"-check", "", "report outdated blocks and broken references (PAGE...)", checkout, checkPages},
 	{"exercises", "CH", "check the exercises themselves", checkout, checkExercises},
 }
 
@@ -155,8 +155,10 @@ func checkExercises(r *repo.Repo, args arguments) error {
 }
 
 func copyRepo(r *repo.Repo, _ arguments) error {
-	_, err := copyAndAnnounce(r)
-	return err
+	if _, err := copyAndAnnounce(r); err != nil {
+		return fmt.Errorf("%w\nTo copy a lock: make copy CH=04 DEST=../shop/lock PKG=lock", err)
+	}
+	return nil
 }
 
 func copyLock(r *repo.Repo, args arguments) error {

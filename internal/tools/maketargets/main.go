@@ -32,6 +32,9 @@ func main() {
 }
 
 func run(words []string) error {
+	if len(words) == 0 { // A bare make prints help, so a reader may expect that here.
+		fmt.Fprintln(os.Stderr, `Regenerating the pages. To list the commands instead, add "help".`)
+	}
 	name, args := parse(expand(words))
 	if name == "help" || name == "-h" || name == "--help" {
 		fmt.Println(usage())
@@ -76,7 +79,7 @@ func findCommand(name string) (command, error) {
 }
 
 func usage() string {
-	lines := []string{"usage: go tool maketargets COMMAND [NAME=VALUE...]", ""}
+	lines := []string{"usage: go tool maketargets [COMMAND] [NAME=VALUE...]", ""}
 	for _, c := range commands {
 		lines = append(lines, fmt.Sprintf("  %-11s%s", c.name, c.summary))
 	}
