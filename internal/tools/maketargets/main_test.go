@@ -86,6 +86,7 @@ while echo && sleep 0.1; do :; done
 `
 
 func TestSignalRemovesTempDir(t *testing.T) {
+	skipWithout(t, "sh", "touch", "sleep")
 	bin := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(bin, "go"), []byte(hangingGo), 0o755))
 	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
