@@ -19,15 +19,15 @@ type arguments struct {
 var assignment = regexp.MustCompile(`^\w+=`)
 
 // parse splits a command line. As with make, variables may come before the command's name.
-func parse(words []string) (name string, args arguments) {
+func parse(argv []string) (name string, args arguments) {
 	args.variables = map[string]string{}
 	var others []string
-	for _, word := range words {
-		if assignment.MatchString(word) {
-			variable, value, _ := strings.Cut(word, "=")
+	for _, arg := range argv {
+		if assignment.MatchString(arg) {
+			variable, value, _ := strings.Cut(arg, "=")
 			args.variables[variable] = value
 		} else {
-			others = append(others, word)
+			others = append(others, arg)
 		}
 	}
 	if len(others) == 0 {
@@ -37,7 +37,7 @@ func parse(words []string) (name string, args arguments) {
 	return others[0], args
 }
 
-// check rejects a misspelled variable, and the word that a stray space splits from its variable.
+// check rejects a misspelled variable, and a value that a stray space splits from its variable.
 // Ignoring either could copy a lock with the wrong key prefix.
 func (a arguments) check(known []string) error {
 	for _, name := range slices.Sorted(maps.Keys(a.variables)) {

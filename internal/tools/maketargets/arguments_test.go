@@ -56,7 +56,7 @@ func TestForceIsAnArgumentOrInTheEnvironment(t *testing.T) {
 }
 
 func TestBadArgumentWritesNothing(t *testing.T) {
-	for words, want := range map[string]string{
+	for extra, want := range map[string]string{
 		"PREFIX=shop:":      "unknown variable PREFIX; choose from CH, DEST,",
 		"key_prefix=":       "unknown variable key_prefix",
 		"TTL=30s":           "unknown variable TTL",
@@ -65,7 +65,7 @@ func TestBadArgumentWritesNothing(t *testing.T) {
 	} {
 		for _, name := range []string{"copy", "lift"} {
 			dest := newDest(t)
-			line := append([]string{name, "CH=04", "DEST=" + dest}, strings.Fields(words)...)
+			line := append([]string{name, "CH=04", "DEST=" + dest}, strings.Fields(extra)...)
 			assert.ErrorContains(t, run(line), want)
 			assert.NoDirExists(t, dest)
 			assert.Equal(t, "module shop\n", repotest.ReadFile(t, filepath.Join(dest, "..", "go.mod")))

@@ -1,4 +1,4 @@
-// Maketargets is the program behind most make targets. It also stands in for make, as in
+// Maketargets is the program behind most make targets. It can also replace make, as in
 // "go tool maketargets try CH=03". It leaves the work to the packages beside it (commands.go).
 //
 // Run "go tool maketargets help" for the list of commands.
@@ -31,11 +31,11 @@ func main() {
 	os.Exit(1)
 }
 
-func run(words []string) error {
-	if len(words) == 0 { // A bare make prints help, so a reader may expect that here.
+func run(argv []string) error {
+	if len(argv) == 0 { // A bare make prints help, so a reader may expect that here.
 		fmt.Fprintln(os.Stderr, `Regenerating the pages. To list the commands instead, add "help".`)
 	}
-	name, args := parse(expand(words))
+	name, args := parse(expand(argv))
 	if name == "help" || name == "-h" || name == "--help" {
 		fmt.Println(usage())
 		return nil
@@ -55,17 +55,17 @@ func run(words []string) error {
 }
 
 // expand spells out the two short forms: a bare "copy", and a chapter's number.
-func expand(words []string) []string {
-	if len(words) != 1 {
-		return words
+func expand(argv []string) []string {
+	if len(argv) != 1 {
+		return argv
 	}
-	if words[0] == "copy" {
+	if argv[0] == "copy" {
 		return []string{"copyrepo"}
 	}
-	if _, err := strconv.Atoi(words[0]); err == nil {
-		return []string{"story", words[0]}
+	if _, err := strconv.Atoi(argv[0]); err == nil {
+		return []string{"story", argv[0]}
 	}
-	return words
+	return argv
 }
 
 func findCommand(name string) (command, error) {
