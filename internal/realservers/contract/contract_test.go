@@ -3,6 +3,7 @@ package contract_test
 import (
 	"path"
 	"testing"
+	"time"
 
 	"example.com/redislock/internal/contract"
 	"example.com/redislock/internal/locks"
@@ -14,6 +15,10 @@ func TestMain(m *testing.M) { testenv.Main(m) }
 // The chapters run the conformance suite in the simulator. This test confirms that every lock
 // behaves the same against redis-server.
 func TestContractOnRealRedis(t *testing.T) {
+	// A rollback notices its closed client only after its backoff, which can outlast goleak's wait.
+	const maxBackoff = 500 * time.Millisecond
+	t.Cleanup(func() { time.Sleep(maxBackoff) })
+
 	for _, ch := range locks.Packages {
 		t.Run(path.Base(ch.Dir), func(t *testing.T) {
 			t.Parallel()
