@@ -1,6 +1,7 @@
 package doccheck
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -12,17 +13,35 @@ import (
 )
 
 var (
-	makeOrGo    = regexp.MustCompile(`^(?:[A-Z_]+=\S* )*(make|go test|go run) (.*)`)
-	packageArg  = regexp.MustCompile(`(?:-C |\./)([\w./-]+)`)
-	testPattern = regexp.MustCompile(`-(?:run|bench)[ =]'?([^ '/]+)`)
+	makeOrGo     = regexp.MustCompile(`^(?:[A-Z_]+=\S* )*(make|go test|go run) (.*)`)
+	packageArg   = regexp.MustCompile(`(?:-C |\./)([\w./-]+)`)
+	testPattern  = regexp.MustCompile(`-(?:run|bench)[ =]['"]?([^ '"/]+)`)
+	quoted       = regexp.MustCompile(`"[^"]*"|'[^']*'`)
+	commentStart = regexp.MustCompile(`(^|\s)#`)
 )
+
+var errComment = errors.New("zsh and cmd do not ignore a pasted # comment: move it into the text")
+
+func checkNoComment(line string) error {
+	if hasComment(line) {
+		return errComment
+	}
+	return nil
+}
+
+// hasComment reports whether a word outside quotes starts with "#".
+func hasComment(line string) bool {
+	return commentStart.MatchString(quoted.ReplaceAllString(line, "word"))
+}
 
 // checkCommand accepts a make or go command whose arguments exist, and any command that CI runs
 // verbatim. Other commands need "<!-- not run: REASON -->" on the line before their code block.
 func (idx *index) checkCommand(line string) error {
-	line, _, _ = strings.Cut(line, " #")
+	if hasComment(line) {
+		return nil // checkNoComment reports it.
+	}
 	line = strings.TrimPrefix(strings.TrimSpace(line), "$ ")
-	if line == "" || strings.HasPrefix(line, "#") || strings.Contains(idx.ciScript, line) {
+	if line == "" || strings.Contains(idx.ciScript, line) {
 		return nil
 	}
 	match := makeOrGo.FindStringSubmatch(line)
@@ -36,10 +55,10 @@ func (idx *index) checkCommand(line string) error {
 	return idx.checkGoArgs(args)
 }
 
-var quoted = regexp.MustCompile(`"[^"]*"`)
+var doubleQuoted = regexp.MustCompile(`"[^"]*"`)
 
 func (idx *index) checkMakeArgs(args string) error {
-	for arg := range strings.FieldsSeq(without(args, quoted)) {
+	for arg := range strings.FieldsSeq(without(args, doubleQuoted)) {
 		name, value, isVariable := strings.Cut(arg, "=")
 		if !isVariable && !slices.Contains(idx.makeTargets, arg) && !idx.isLock(arg) {
 			return fmt.Errorf("unknown make target %s", arg)

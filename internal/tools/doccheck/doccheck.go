@@ -1,5 +1,6 @@
 // Package doccheck checks the Markdown pages: links must resolve, the tests and commands that a
-// page names must exist, and Go code must be generated from source instead of pasted.
+// page names must exist, commands must have no comments, and Go code must be generated from source
+// instead of pasted.
 //
 // It has no heavy dependencies, so "make test" can run it first.
 package doccheck
@@ -39,6 +40,7 @@ var (
 	inlineCode      = regexp.MustCompile("`[^`\n]+`")
 	markdownExample = regexp.MustCompile("(?ms)^ *````.*?^ *````$")
 	generatedBlock  = regexp.MustCompile(`(?ms)^<!-- gen:.*?^<!-- /gen -->$`)
+	recordedOutput  = regexp.MustCompile(`(?ms)^<!-- gen:output .*?^<!-- /gen -->$`)
 	notRunBlock     = regexp.MustCompile(
 		"(?ms)^ *<!-- not run: \\S[^\n]* -->\n( *```.*?^ *```$|[^\n]*)")
 )
@@ -65,6 +67,7 @@ func (idx *index) checkPage(name, text string) []problem {
 	prose := without(text, codeBlock, inlineCode)
 	handwritten := without(text, generatedBlock, markdownExample)
 	runnable := without(handwritten, notRunBlock)
+	pasteable := without(text, recordedOutput, markdownExample)
 	checkLink := func(target string) error { return idx.checkLink(name, target) }
 
 	problems := slices.Concat(
@@ -72,6 +75,8 @@ func (idx *index) checkPage(name, text string) []problem {
 		scan(prose, referenceLink, checkLink),
 		scan(prose, htmlLink, checkLink),
 		scan(handwritten, goBlock, func(string) error { return errPastedCode }),
+		scan(pasteable, shellBlock, checkNoComment),
+		scan(without(pasteable, shellBlock), inlineCommand, checkNoComment),
 		scan(runnable, shellBlock, idx.checkCommand),
 		scan(without(runnable, shellBlock), inlineCommand, idx.checkCommand),
 		// Commands are skipped here because a -run pattern need not be a full test name.

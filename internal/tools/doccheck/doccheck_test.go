@@ -43,7 +43,8 @@ func TestValidPages(t *testing.T) {
 		"`TestLateDel/02=x`, `R4_expired`, `ExampleNew`, `BenchmarkNew`. Examples are Tests.",
 		"`make test CH=fair`, `go test -v -run 'TestLate|X' ./02-two`, `go test ./...`",
 		"`make test PAGES=\"a.md b.md\"`",
-		"```console\n$ make 02  # comment\nREDIS=1 make test CH=2\n# comment\ngofmt -l docs\n\n```",
+		"```console\n$ make 02\nREDIS=1 make test CH=2\ngofmt -l docs\n\n```",
+		"`go test -run \"TestLate|X\" ./02-two`, `go test -run=\"LateDel$\" ./02-two`",
 		"```sh\ngo test -run=LateDel/x -bench New ./...\ngo test -run - -bench=New ./02-two\n```",
 		"`go run ./02-two x`",
 		"<!-- not run: it is for your module -->\n```sh\ngo get x\n```\n",
@@ -83,6 +84,7 @@ func TestInvalidPages(t *testing.T) {
 		{"```console\n$ go test ./09-nine\n```", "unknown directory 09-nine"},
 		{"`go run ./internal/none`", "unknown directory internal/none"},
 		{"`go test -run Mutex ./02-two`", "no test matches Mutex"},
+		{"`go test -run \"Mutex|X\" ./02-two`", "no test matches Mutex|X"},
 		{"`go test -run 'Late(' ./02-two`", "missing closing )"},
 		{"`go test -bench=Old ./...`", "no test matches Old"},
 		{"```sh\ngo get x\n```", ":2: go get x: not run by CI"},
@@ -94,6 +96,38 @@ func TestInvalidPages(t *testing.T) {
 	} {
 		if err := checkText(t, tc.text); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%q: got %v, want %q", tc.text, err, tc.want)
+		}
+	}
+}
+
+func TestCommentsInCommandsAreRejected(t *testing.T) {
+	for _, text := range []string{
+		"\n```console\ngo test ./02-two  # why\n```",
+		"\n```console\n$ make test\t#why\n```",
+		"\n```sh\n# why\nmake test\n```",
+		"1. Run:\n   ```sh\n   # why\n   make test\n   ```",
+		"\n```sh\ngo test -run 'Late' ./02-two # A's and B's\n```",
+		"<!-- not run: y -->\n```sh\ngo get x # why\n```",
+		"<!-- gen:exercise -->\n```sh\nmake test # why\n```\n<!-- /gen -->",
+		"\n\n`make test # why`",
+	} {
+		err := checkText(t, text)
+		if want := "docs/x.md:3: " + errComment.Error(); err == nil || err.Error() != want {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestOtherHashSignsAreAccepted(t *testing.T) {
+	for _, text := range []string{
+		"```sh\nmake test A=a#b B=\"a #b\"\n```\n\n# Heading",
+		"<!-- not run: y -->\n```sh\nperl -pi -e 's/ # //' \"a\"#b\n```",
+		"<!-- gen:output go vet -->\n```console\n$ go vet\n# example.com/x\n```\n<!-- /gen -->",
+		"```yaml\n# why\n```",
+		"````text\n```sh\n# why\n```\n````",
+	} {
+		if err := checkText(t, text); err != nil {
+			t.Errorf("%q: %v", text, err)
 		}
 	}
 }

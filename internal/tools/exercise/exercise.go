@@ -145,19 +145,15 @@ func (e *Exercise) dataFile(name string) string {
 
 // Markdown returns the exercise's section of the chapter's page.
 func (e *Exercise) Markdown() string {
+	files := strings.Join(e.reference.Names(), "` and `")
 	var out strings.Builder
-	fmt.Fprintf(&out, "**Write it yourself.** %s\n\n```sh\n", e.task)
-	fmt.Fprintf(&out, "make exercise CH=%s  # create %s\n", e.number, inDir(e.workDir, e.reference))
-	fmt.Fprintf(&out, "make try CH=%s       # test it against the requirements\n", e.number)
-	fmt.Fprintf(&out, "make solution CH=%s  # compare it with the reference solution\n", e.number)
-	fmt.Fprint(&out, "```\n")
+	fmt.Fprintf(&out, "**Write it yourself.** %s\n\n", e.task)
+	fmt.Fprintf(&out, "```sh\nmake exercise CH=%s\n```\n\n", e.number)
+	fmt.Fprintf(&out, "1. Complete `%s/%s`.\n", e.workDir, files)
+	fmt.Fprintf(&out, "2. `make try CH=%s` tests your code.\n", e.number)
+	fmt.Fprintf(&out, "3. `make solution CH=%s` compares it with the reference solution.\n", e.number)
 	for i, hint := range e.hints {
 		fmt.Fprintf(&out, "\n<details><summary>Hint %d</summary>\n\n%s\n\n</details>\n", i+1, hint)
 	}
 	return out.String()
-}
-
-// inDir names files for the reader, as in "07-failover-demo/lock.go and storage.go".
-func inDir(dir string, files gosource.Files) string {
-	return dir + "/" + strings.Join(files.Names(), " and ")
 }

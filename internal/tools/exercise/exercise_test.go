@@ -287,7 +287,11 @@ func checkTTL(time.Duration) error { return nil }
 func TestMarkdownHasTaskCommandsAndFoldedHints(t *testing.T) {
 	e, err := Load(miniature(t, "judge Lock01{}\n\nomit secret"), "01")
 	require.NoError(t, err)
-	assert.Contains(t, e.Markdown(), "**Write it yourself.** Count.\n\n```sh\nmake exercise CH=01")
+	assert.Contains(t, e.Markdown(), "**Write it yourself.** Count.\n\n")
+	assert.Contains(t, e.Markdown(), "```sh\nmake exercise CH=01\n```",
+		"pasting the block must neither fail nor print the solution")
+	assert.Contains(t, e.Markdown(), "`make try CH=01`")
+	assert.Contains(t, e.Markdown(), "`make solution CH=01`")
 	assert.Contains(t, e.Markdown(), "<summary>Hint 2</summary>\n\nIt is 1.\n\n</details>\n")
 }
 

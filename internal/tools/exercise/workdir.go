@@ -39,7 +39,7 @@ func (e *Exercise) Start(out io.Writer, force bool) error {
 		return err
 	}
 
-	fmt.Fprintf(out, "Created %s.\n\n", inDir(e.workDir, e.reference))
+	fmt.Fprintf(out, "Created %s/%s.\n\n", e.workDir, strings.Join(e.reference.Names(), " and "))
 	fmt.Fprintln(out, term.Wrap(strings.ReplaceAll(e.task, "`", ""), ""))
 	fmt.Fprintf(out, "The requirements are in the functions' comments.\n%s\n\n", e.hintAdvice())
 	fmt.Fprintf(out, "  make try CH=%s       test your solution\n", e.number)
