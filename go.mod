@@ -4,6 +4,8 @@ go 1.26.0
 
 tool example.com/redislock/internal/tools/maketargets
 
+ignore ./exercise // the reader's unfinished work
+
 require (
 	github.com/alicebob/miniredis/v2 v2.40.0
 	github.com/creack/pty v1.1.24 // for the test of go test in a terminal

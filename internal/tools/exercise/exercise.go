@@ -53,7 +53,8 @@ func Load(r *repo.Repo, number string) (*Exercise, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Exercise{repo: r, number: ch.Number, chapterDir: ch.Dir, workDir: "_exercise/" + ch.Dir}
+	e := &Exercise{repo: r, number: ch.Number, chapterDir: ch.Dir}
+	e.workDir = workRoot(r) + "/" + ch.Dir
 	if err := e.loadText(); err != nil {
 		return nil, err
 	}
@@ -143,13 +144,14 @@ func (e *Exercise) dataFile(name string) string {
 	return packageDir + "/chapters/" + e.number + "/" + name
 }
 
-// Markdown returns the exercise's section of the chapter's page.
+// Markdown returns the exercise's section of the chapter's page. It is the same in every clone, so
+// it names the default folder.
 func (e *Exercise) Markdown() string {
 	files := strings.Join(e.reference.Names(), "` and `")
 	var out strings.Builder
 	fmt.Fprintf(&out, "**Write it yourself.** %s\n\n", e.task)
 	fmt.Fprintf(&out, "```sh\nmake exercise CH=%s\n```\n\n", e.number)
-	fmt.Fprintf(&out, "1. Complete `%s/%s`.\n", e.workDir, files)
+	fmt.Fprintf(&out, "1. Complete `%s/%s/%s`.\n", defaultWorkRoot, e.chapterDir, files)
 	fmt.Fprintf(&out, "2. `make try CH=%s` tests your code.\n", e.number)
 	fmt.Fprintf(&out, "3. `make solution CH=%s` compares it with the reference solution.\n", e.number)
 	for i, hint := range e.hints {

@@ -25,6 +25,7 @@ func loadInScratchModule(t *testing.T, number string) *Exercise {
 	t.Helper()
 	e := load(t, number)
 	e.repo = scratchRepo(t)
+	e.workDir = defaultWorkRoot + "/" + e.chapterDir // even if this clone has the renamed folder
 	return e
 }
 

@@ -6,11 +6,30 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"strings"
 
 	"example.com/redislock/internal/term"
 	"example.com/redislock/internal/tools/gosource"
+	"example.com/redislock/internal/tools/repo"
 )
+
+// The folders for the reader's work. Scripts rely on the default, but gopls reports no errors there.
+const (
+	defaultWorkRoot = "_exercise"
+	renamedWorkRoot = "exercise"
+)
+
+const editorAdvice = "Rename the folder _exercise to exercise to let your editor show compile " +
+	"errors: gopls hides them if a folder's name starts with an underscore."
+
+// workRoot returns the renamed folder if the reader has one, and otherwise the default.
+func workRoot(r *repo.Repo) string {
+	if info, err := os.Stat(r.Path(renamedWorkRoot)); err == nil && info.IsDir() {
+		return renamedWorkRoot
+	}
+	return defaultWorkRoot
+}
 
 // Start creates the skeleton. It never overwrites a file: if the directory is in use, it fails, or
 // with force moves the directory to a backup first.
@@ -40,6 +59,9 @@ func (e *Exercise) Start(out io.Writer, force bool) error {
 	}
 
 	fmt.Fprintf(out, "Created %s/%s.\n\n", e.workDir, strings.Join(e.reference.Names(), " and "))
+	if path.Dir(e.workDir) == defaultWorkRoot {
+		fmt.Fprintln(out, term.Wrap(editorAdvice, ""))
+	}
 	fmt.Fprintln(out, term.Wrap(strings.ReplaceAll(e.task, "`", ""), ""))
 	fmt.Fprintf(out, "The requirements are in the functions' comments.\n%s\n\n", e.hintAdvice())
 	fmt.Fprintf(out, "  make try CH=%s       test your solution\n", e.number)

@@ -9,14 +9,15 @@ import (
 )
 
 // ReadTree reads all files under root that have an extension, such as ".md". Like the go command,
-// it skips testdata and directories whose names start with "." or "_".
+// it skips testdata, directories whose names start with "." or "_", and the reader's ./exercise,
+// which go.mod ignores.
 func ReadTree(root, ext string) (Files, error) {
 	files := Files{}
 	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err
 		}
-		if entry.IsDir() && isIgnoredDir(entry.Name()) {
+		if entry.IsDir() && isIgnoredDir(name) {
 			return fs.SkipDir
 		}
 		if !entry.IsDir() && path.Ext(name) == ext {
@@ -27,7 +28,11 @@ func ReadTree(root, ext string) (Files, error) {
 	return files, err
 }
 
-func isIgnoredDir(name string) bool {
+func isIgnoredDir(dir string) bool {
+	if dir == "exercise" {
+		return true
+	}
+	name := path.Base(dir)
 	return name == "testdata" || strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_")
 }
 

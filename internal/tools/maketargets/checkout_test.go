@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -97,11 +98,23 @@ func TestMakePassesTheKeyPrefixUnchanged(t *testing.T) {
 	}
 }
 
-// Git for Windows converts line ends by default, and a shell cannot run the result.
-func TestGitKeepsLineEnds(t *testing.T) {
+func skipUnlessGitCheckout(t *testing.T) {
+	t.Helper()
 	if _, err := os.Stat(repotest.Real(t).Path(".git")); err != nil {
 		t.Skip("not a git checkout")
 	}
+}
+
+func TestGitIgnoresOnlyTheReadersExercises(t *testing.T) {
+	skipUnlessGitCheckout(t)
+	ignored := runInCheckout(t, "git", "check-ignore",
+		"_exercise/new.go", "exercise/new.go", "internal/tools/exercise/new.go")
+	assert.Equal(t, []string{"_exercise/new.go", "exercise/new.go"}, strings.Fields(ignored))
+}
+
+// Git for Windows converts line ends by default, and a shell cannot run the result.
+func TestGitKeepsLineEnds(t *testing.T) {
+	skipUnlessGitCheckout(t)
 	checkOut := func(name string) string {
 		return runInCheckout(t, "git", "-c", "core.autocrlf=true", "cat-file", "--filters", ":"+name)
 	}
