@@ -105,6 +105,7 @@ var causes = map[string]string{
 	"retry runs EXPIRE":                 "take seconds",
 	"retry runs SET without PX":         "rewrites the key without one",
 	"retry removes the TTL":             "finds its own token",
+	"retry shortens the TTL":            "another hold may need a longer one",
 	"Eval outlives the timeout":         "go-redis resends",
 }
 
@@ -448,6 +449,11 @@ var mistakes = map[string][]mistake{
 		{"retry removes the TTL", "adds no hold, and leaves the right TTL", []edit{
 			{"acquireScript", "local current", `
 				if redis.call('HEXISTS', key, token) == 1 then redis.call('PERSIST', key) return 1 end
+				local current`},
+		}},
+		{"retry shortens the TTL", "A retried Acquire never shortens the TTL", []edit{
+			{"acquireScript", "local current", `
+				if redis.call('HEXISTS', key, token) == 1 then return redis.call('PEXPIRE', key, ttl) end
 				local current`},
 		}},
 		{"holds counted per owner", "An old token cannot release a newer lock", []edit{

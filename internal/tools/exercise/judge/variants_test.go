@@ -1,0 +1,65 @@
+package judge
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	ch04 "example.com/redislock/04-watchdog"
+	ch05 "example.com/redislock/05-reentrant"
+)
+
+// While Redis hangs, these renewals fill the pool, and the later ones wait for a connection.
+func TestWatchMayStartManyConcurrentRenewals(t *testing.T) {
+	expectAccepted(t, Lock04{ch04.Acquire, ch04.Renew, watchConcurrently, ch04.ErrLost})
+}
+
+func watchConcurrently(ctx context.Context, rdb redis.UniversalClient, key, token string,
+	deadline time.Time, ttl time.Duration) context.Context {
+	ctx, cancel := context.WithCancelCause(ctx)
+	expiry := time.AfterFunc(time.Until(deadline), func() { cancel(ch04.ErrLost) })
+	renew := func(sent time.Time) {
+		renewed, err := ch04.Renew(ctx, rdb, key, token, ttl)
+		if renewed {
+			expiry.Reset(time.Until(sent.Add(ttl - ttl/50)))
+		} else if err == nil {
+			cancel(ch04.ErrLost)
+		}
+	}
+	go func() {
+		for {
+			select {
+			case now := <-time.After(ttl / 30):
+				go renew(now)
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return ctx
+}
+
+func TestRetriedNestedAcquireMayKeepOrExtendTheTTL(t *testing.T) {
+	for _, onRetry := range []string{"", "redis.call('PEXPIRE', KEYS[1], ARGV[2], 'GT')"} {
+		script := `
+			if redis.call('HEXISTS', KEYS[1], ARGV[1]) == 1 then ` + onRetry + ` return 1 end
+			local owner = redis.call('HVALS', KEYS[1])[1]
+			if owner and owner ~= ARGV[3] then return 0 end
+			redis.call('HSET', KEYS[1], ARGV[1], ARGV[3])
+			redis.call('PEXPIRE', KEYS[1], ARGV[2], owner and 'GT' or 'NX')
+			return 1`
+		acquire := func(ctx context.Context, rdb redis.UniversalClient, key, owner, token string,
+			ttl time.Duration) (time.Time, bool, error) {
+			deadline := time.Now().Add(ttl - ttl/50)
+			acquired, err := rdb.Eval(ctx, script, []string{key}, token, ttl.Milliseconds(), owner).Bool()
+			if !time.Now().Before(deadline) {
+				return deadline, false, errors.New("late reply")
+			}
+			return deadline, acquired, err
+		}
+		expectAccepted(t, Lock05{acquire, ch05.Release, ch05.Renew})
+	}
+}
