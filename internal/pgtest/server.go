@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"testing"
@@ -18,14 +19,20 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-const shutdownTimeout = time.Minute
+const (
+	requirePostgres = "REDISLOCK_REQUIRE_POSTGRES"
+	shutdownTimeout = time.Minute
+)
 
 // Start runs a server on a private Unix socket until the test ends, and returns a client of its
 // empty database.
 //
-// If PostgreSQL is not installed, the test is skipped, or fails if REDISLOCK_REQUIRE_POSTGRES=1.
+// On Windows or without PostgreSQL, the test is skipped, or fails if REDISLOCK_REQUIRE_POSTGRES=1.
 func Start(t *testing.T) *sql.DB {
 	t.Helper()
+	if runtime.GOOS == "windows" {
+		redistest.SkipOrFail(t, requirePostgres, "no SIGINT on Windows to stop PostgreSQL with")
+	}
 	initdb, postgres := findProgram(t, "initdb"), findProgram(t, "postgres")
 	// The path of t.TempDir can be too long for a Unix socket.
 	dir, err := os.MkdirTemp("", "redislock-pg")
@@ -86,7 +93,7 @@ func findProgram(t *testing.T, name string) string {
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + name)
 	slices.Reverse(found) // the newest first
 	missing := "no " + name + ": apt-get install postgresql, or brew install postgresql"
-	return redistest.FindProgram(t, "REDISLOCK_REQUIRE_POSTGRES", missing, append(found, name)...)
+	return redistest.FindProgram(t, requirePostgres, missing, append(found, name)...)
 }
 
 // unprivileged returns a replacement for exec.Command. PostgreSQL refuses to run as root, so under

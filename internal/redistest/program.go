@@ -18,11 +18,12 @@ func FindProgram(t T, requireEnv, skipMessage string, names ...string) string {
 	if path, ok := lookPath(names); ok {
 		return path
 	}
-	skipOrFail(t, requireEnv, skipMessage)
+	SkipOrFail(t, requireEnv, skipMessage)
 	return ""
 }
 
-func skipOrFail(t T, requireEnv, skipMessage string) {
+// SkipOrFail skips the test, or fails it if requireEnv is 1. See [FindProgram] for the arguments.
+func SkipOrFail(t T, requireEnv, skipMessage string) {
 	t.Helper()
 	if os.Getenv(requireEnv) == "1" {
 		t.Fatal(requireEnv + "=1, but there is " + skipMessage)
@@ -49,7 +50,7 @@ func Available() (path string, ok bool) { return lookPath(serverPrograms) }
 func serverProgram(t T) string {
 	t.Helper()
 	if _, isProgram := t.(*Scope); !isProgram && !CanHang {
-		skipOrFail(t, requireRedis, "no SIGSTOP on this system, which the real-server tests need")
+		SkipOrFail(t, requireRedis, "no SIGSTOP on this system, which the real-server tests need")
 	}
 	const skipMessage = "no redis-server: apt-get install redis-server, or brew install redis"
 	return FindProgram(t, requireRedis, skipMessage, serverPrograms...)
@@ -66,7 +67,7 @@ func NeedVersion(t T, oldest, feature string) {
 	}
 	_, number, _ := strings.Cut(installed, " ")
 	if slices.Compare(parseVersion(number), parseVersion(oldest)) < 0 {
-		skipOrFail(t, requireRedis,
+		SkipOrFail(t, requireRedis,
 			fmt.Sprintf("no Redis %s or later for %s: found %s", oldest, feature, installed))
 	}
 }
