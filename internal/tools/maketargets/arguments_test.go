@@ -94,7 +94,8 @@ func TestSuggestedCommands(t *testing.T) {
 		"run CH=fair":                   holdlock + " -chapter fair",
 		"run TTL=3s ADDRS=a:1,b:2 CH=6": holdlock + ` -chapter 6 -addrs "a:1,b:2" -ttl 3s`,
 	} {
-		assert.EqualError(t, run(strings.Fields(line)), "run this command instead:\n  "+want)
+		assert.EqualError(t, run(strings.Fields(line)),
+			"run this command instead, from the repository's root:\n  "+want)
 		pkg := strings.Fields(want)[2]
 		assert.Contains(t, repotest.ReadFile(t, repotest.Real(t).Path("Makefile")), pkg)
 	}

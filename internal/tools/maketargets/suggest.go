@@ -10,7 +10,8 @@ import (
 // suggest names the go command behind a make target. It returns an error, so that a script does not
 // mistake the advice for a successful run.
 func suggest(command string) error {
-	return errors.New("run this command instead:\n  " + strings.TrimSpace(command))
+	const advice = "run this command instead, from the repository's root:\n  "
+	return errors.New(advice + strings.TrimSpace(command))
 }
 
 func suggestTest(*repo.Repo, arguments) error { return suggest("go test ./...") }
