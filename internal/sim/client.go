@@ -81,9 +81,9 @@ func (c *Client) Connect(n *Node, opts ...func(*redis.Options)) redis.UniversalC
 	}
 	if options.PoolSize == 0 {
 		options.PoolSize = defaultPoolSize
-	} else if options.PoolSize <= defaultPoolSize {
+	} else if options.PoolSize <= defaultPoolSize && !c.world.smallPool {
 		c.world.smallPool = true
-		FlushPools()
+		FlushPools() // It is slow, and once covers all of the world's clients.
 	}
 	rdb := redis.NewClient(options)
 	c.rdbs = append(c.rdbs, rdb)
