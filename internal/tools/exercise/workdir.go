@@ -20,8 +20,8 @@ const (
 	renamedWorkRoot = "exercise"
 )
 
-const editorAdvice = "Rename the folder _exercise to exercise to let your editor show compile " +
-	"errors: gopls hides them if a folder's name starts with an underscore."
+const editorAdvice = `To see compile errors in your editor, rename "_exercise" to "exercise": ` +
+	"gopls reports none in a folder whose name starts with an underscore."
 
 // workRoot returns the renamed folder if the reader has one, and otherwise the default.
 func workRoot(r *repo.Repo) string {

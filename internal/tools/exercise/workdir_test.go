@@ -14,7 +14,7 @@ import (
 	"example.com/redislock/internal/tools/repo"
 )
 
-const renameAdvice = "Rename the folder _exercise to exercise"
+const renameAdvice = `rename "_exercise" to "exercise"`
 
 func TestWorkContinuesInTheRenamedFolder(t *testing.T) {
 	r := miniature(t, "judge Lock01{}\n\nomit secret\n\n// Odd.\nfunc Count")
