@@ -54,6 +54,9 @@ var (
 	shellBlock    = regexp.MustCompile("(?ms)^ *```(?:console|sh|bash|shell)\n(.*?)^ *```$")
 	inlineCommand = regexp.MustCompile("`((?:make|go test|go run) [^`\n]+)`")
 	testName      = regexp.MustCompile(`\b((?:(?:Test|Benchmark)[A-Z]|Example[A-Z_]|[A-Z]\d\d?_)\w+)`)
+
+	// anyInlineCommand also matches commands whose arguments checkCommand cannot check.
+	anyInlineCommand = regexp.MustCompile("`((?:make|go|redis-cli|[A-Z_]+=[^ `\n]*) [^`\n]+)`")
 )
 
 var errPastedCode = errors.New("pasted Go code: generate it with <!-- gen:code PATH#name -->")
@@ -76,7 +79,7 @@ func (idx *index) checkPage(name, text string) []problem {
 		scan(prose, htmlLink, checkLink),
 		scan(handwritten, goBlock, func(string) error { return errPastedCode }),
 		scan(pasteable, shellBlock, checkNoComment),
-		scan(without(pasteable, shellBlock), inlineCommand, checkNoComment),
+		scan(without(pasteable, shellBlock), anyInlineCommand, checkNoComment),
 		scan(runnable, shellBlock, idx.checkCommand),
 		scan(without(runnable, shellBlock), inlineCommand, idx.checkCommand),
 		// Commands are skipped here because a -run pattern need not be a full test name.

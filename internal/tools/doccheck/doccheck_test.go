@@ -110,6 +110,8 @@ func TestCommentsInCommandsAreRejected(t *testing.T) {
 		"<!-- not run: y -->\n```sh\ngo get x # why\n```",
 		"<!-- gen:exercise -->\n```sh\nmake test # why\n```\n<!-- /gen -->",
 		"\n\n`make test # why`",
+		"\n\n`go tool maketargets try # why`",
+		"\n\n`REDIS_ADDR=x go test # why`",
 	} {
 		err := checkText(t, text)
 		if want := "docs/x.md:3: " + errComment.Error(); err == nil || err.Error() != want {
