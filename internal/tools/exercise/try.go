@@ -20,6 +20,7 @@ import (
 // Try tests the reader's solution and prints the judge's report. It returns an error unless the
 // solution meets every requirement that this machine can check.
 func (e *Exercise) Try(out io.Writer, pen term.Pen) error {
+	e.reportIgnoredCopy(out)
 	code, err := e.readSolution()
 	if err != nil {
 		return err

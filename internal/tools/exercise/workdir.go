@@ -31,6 +31,20 @@ func workRoot(r *repo.Repo) string {
 	return defaultWorkRoot
 }
 
+// reportIgnoredCopy tells the reader about code in the default folder that the renamed one hides.
+// An editor recreates the default folder if it saves a file that was open during the rename.
+func (e *Exercise) reportIgnoredCopy(out io.Writer) {
+	dir := defaultWorkRoot + "/" + e.chapterDir
+	if dir == e.workDir {
+		return
+	}
+	if code, err := gosource.ReadPackage(e.repo.Path(dir)); err != nil || len(code) == 0 {
+		return
+	}
+	fmt.Fprintf(out, "Ignoring %s, because the folder %q exists.\n", dir, renamedWorkRoot)
+	fmt.Fprintf(out, "Check that your editor saves to %s.\n\n", e.workDir)
+}
+
 // Start creates the skeleton. It never overwrites a file: if the directory is in use, it fails, or
 // with force moves the directory to a backup first.
 func (e *Exercise) Start(out io.Writer, force bool) error {

@@ -61,6 +61,45 @@ func TestLoadChoosesTheWorkFolder(t *testing.T) {
 	}
 }
 
+// An editor's open tab recreates the old folder after the reader has renamed it.
+func TestTryNamesTheCopyThatItIgnores(t *testing.T) {
+	e := loadInScratchModule(t, "03")
+	write(t, e, lockFile, e.reference[lockFile])
+	e.workDir = "exercise/03-safe-release"
+	const notice = "Ignoring _exercise/03-safe-release"
+
+	var out strings.Builder
+	require.ErrorContains(t, e.Try(&out, term.NoColour), "no solution in exercise/03-safe-release")
+	assert.Contains(t, out.String(), notice)
+
+	require.NoError(t, e.Start(io.Discard, false))
+	out.Reset()
+	require.ErrorContains(t, e.Try(&out, term.NoColour), "Not solved yet")
+	assert.Contains(t, out.String(), notice)
+
+	write(t, e, lockFile, e.reference[lockFile])
+	out.Reset()
+	require.NoError(t, e.Try(&out, term.NoColour))
+	assert.Contains(t, out.String(), notice)
+}
+
+func TestOneCopyGetsNoNotice(t *testing.T) {
+	for name, files := range map[string]gosource.Files{
+		"default folder":  {"_exercise/01-one/lock.go": ""},
+		"renamed folder":  {"exercise/01-one/lock.go": ""},
+		"another chapter": {"exercise/01-one/lock.go": "", "_exercise/02-two/lock.go": ""},
+		"no code":         {"exercise/01-one/lock.go": "", "_exercise/01-one/.lock.go.swp": ""},
+	} {
+		r := miniature(t, "judge Lock01{}\n\nomit secret")
+		require.NoError(t, files.Write(r.Root))
+		e, err := Load(r, "01")
+		require.NoError(t, err)
+		var out strings.Builder
+		e.reportIgnoredCopy(&out)
+		assert.Empty(t, out.String(), name)
+	}
+}
+
 func TestUnfinishedWorkIsLeftOutOfTheTree(t *testing.T) {
 	r := scratchRepo(t)
 	require.NoError(t, gosource.Files{
