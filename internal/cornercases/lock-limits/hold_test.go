@@ -3,6 +3,7 @@ package limits_test
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,6 +25,36 @@ func TestHungWorkKeepsTheLock(t *testing.T) {
 		})
 		assert.NoError(f, err)
 	})
+}
+
+// A starts a job of one minute in another process. It then crashes before its first renewal, so its
+// key expires as early as it can.
+func TestJobSurvivesItsHoldersCrash(t *testing.T) {
+	for _, tt := range []struct {
+		ttl         time.Duration
+		wantOverlap bool
+	}{
+		{ttl: 30 * time.Second, wantOverlap: true},
+		{ttl: 61 * time.Second, wantOverlap: false},
+	} {
+		t.Run(fmt.Sprintf("TTL %v", tt.ttl), func(t *testing.T) {
+			forEach(t, chapters(3, 7), func(f *fixture) {
+				_, err := f.TryLock(ctx, name, tt.ttl)
+				require.NoError(f, err)
+				var jobRunning atomic.Bool
+				jobRunning.Store(true)
+				time.AfterFunc(time.Minute, func() { jobRunning.Store(false) })
+				f.AdvanceTo(5 * time.Second)
+				f.a.Crash()
+
+				err = f.rival().Do(ctx, name, tt.ttl, func(context.Context) error {
+					assert.Equal(f, tt.wantOverlap, jobRunning.Load(), "B enters at %v", f.elapsed())
+					return nil
+				})
+				assert.NoError(f, err)
+			})
+		})
+	}
 }
 
 func TestLostKeyIsNoticedAtTheNextRenewal(t *testing.T) {
