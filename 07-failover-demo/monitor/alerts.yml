@@ -1,7 +1,5 @@
-# Prometheus alerting rules. README.md has a runbook for each alert. To point runbook_url at your
-# copy of that page:
-#
-#   sed -i 's|https://example.com/redislock|https://git.shop.example/redislock/blob/main|' alerts.yml
+# Prometheus alerting rules. Under "Alerts", README.md has a runbook for each alert, and says how
+# to point runbook_url at your copy of that page.
 #
 # To test: promtool check rules alerts.yml && promtool test rules alerts_test.yml
 groups:
