@@ -90,13 +90,15 @@ func TestOneCopyGetsNoNotice(t *testing.T) {
 		"another chapter": {"exercise/01-one/lock.go": "", "_exercise/02-two/lock.go": ""},
 		"no code":         {"exercise/01-one/lock.go": "", "_exercise/01-one/.lock.go.swp": ""},
 	} {
-		r := miniature(t, "judge Lock01{}\n\nomit secret")
-		require.NoError(t, files.Write(r.Root))
-		e, err := Load(r, "01")
-		require.NoError(t, err)
-		var out strings.Builder
-		e.reportIgnoredCopy(&out)
-		assert.Empty(t, out.String(), name)
+		t.Run(name, func(t *testing.T) {
+			r := miniature(t, "judge Lock01{}\n\nomit secret")
+			require.NoError(t, files.Write(r.Root))
+			e, err := Load(r, "01")
+			require.NoError(t, err)
+			var out strings.Builder
+			e.reportIgnoredCopy(&out)
+			assert.Empty(t, out.String())
+		})
 	}
 }
 
