@@ -48,7 +48,7 @@ func TestJobSurvivesItsHoldersCrash(t *testing.T) {
 				f.a.Crash()
 
 				err = f.rival().Do(ctx, name, tt.ttl, func(context.Context) error {
-					assert.Equal(f, tt.wantOverlap, jobRunning.Load(), "B enters at %v", f.elapsed())
+					assert.Equal(f, tt.wantOverlap, jobRunning.Load(), "at %v", f.elapsed())
 					return nil
 				})
 				assert.NoError(f, err)
