@@ -19,15 +19,6 @@ import (
 	"example.com/redislock/internal/redistest"
 )
 
-// backoffDelay gives the libraries the chapters' default exponential backoff with jitter.
-// Attempts count from 1.
-func backoffDelay(attempt int) time.Duration {
-	const first, longest = 10 * time.Millisecond, 500 * time.Millisecond
-	doublings := min(attempt-1, 16) // bounded, so that the shift cannot overflow
-	d := min(longest, first<<doublings)
-	return d/2 + rand.N(d/2+1)
-}
-
 // redsyncMode says when a redsync call returns.
 type redsyncMode int
 
@@ -51,7 +42,6 @@ func redsyncLock(nodes []redis.UniversalClient, mode redsyncMode) implementation
 		redsync.WithExpiry(defaultTTL),
 		redsync.WithTimeoutFactor(float64(timeout) / float64(defaultTTL)),
 		redsync.WithTries(math.MaxInt32),
-		redsync.WithRetryDelayFunc(backoffDelay),
 		redsync.WithFailFast(mode == failFast),
 	}
 	// redsync leaves the timeout of a release to the caller's context.
@@ -99,12 +89,15 @@ func bsmLock(rdb redis.UniversalClient) implementation {
 	}.client(), []string{"evalsha", "eval"})
 }
 
-// bsmBackoff adapts backoffDelay to bsm.RetryStrategy.
+// bsmBackoff is the chapters' default backoff. Without a strategy, bsm/redislock does not retry.
 type bsmBackoff struct{ attempt int }
 
 func (b *bsmBackoff) NextBackoff() time.Duration {
+	const first, longest = 10 * time.Millisecond, 500 * time.Millisecond
+	doublings := min(b.attempt, 16) // bounded, so that the shift cannot overflow
 	b.attempt++
-	return backoffDelay(b.attempt)
+	d := min(longest, first<<doublings)
+	return d/2 + rand.N(d/2+1)
 }
 
 // rueidisOptions returns the settings that rueidislock recommends for a single server.
