@@ -51,22 +51,47 @@ func TestCrashedHolderLeavesTheLockBusy(t *testing.T) {
 	})
 }
 
-// A has waited for ten seconds, and sleeps for up to 500 ms between attempts.
 func TestNewcomerOvertakesAWaiter(t *testing.T) {
-	forEach(t, chapters(3, 7), func(f *fixture) {
-		b := f.rival()
-		held, err := b.TryLock(ctx, name, ttl)
-		require.NoError(f, err)
-		waited := make(chan error, 1)
-		go func() { waited <- f.Do(ctx, name, ttl, nothing) }()
-		f.AdvanceTo(10 * time.Second)
-		require.NoError(f, held.Unlock(ctx))
+	// A has waited for ten seconds, and sleeps for up to 500 ms between attempts.
+	t.Run("once", func(t *testing.T) {
+		forEach(t, chapters(3, 7), func(f *fixture) {
+			b := f.rival()
+			held, err := b.TryLock(ctx, name, ttl)
+			require.NoError(f, err)
+			waited := make(chan error, 1)
+			go func() { waited <- f.Do(ctx, name, ttl, nothing) }()
+			f.AdvanceTo(10 * time.Second)
+			require.NoError(f, held.Unlock(ctx))
 
-		held, err = b.TryLock(ctx, name, ttl)
-		require.NoError(f, err, "B acquires the lock again, ahead of A")
-		require.NoError(f, held.Unlock(ctx))
-		assert.NoError(f, <-waited)
-		assert.Less(f, f.Now(), 10*time.Second+501*time.Millisecond)
+			held, err = b.TryLock(ctx, name, ttl)
+			require.NoError(f, err, "B acquires the lock again, ahead of A")
+			require.NoError(f, held.Unlock(ctx))
+			assert.NoError(f, <-waited)
+			assert.Less(f, f.Now(), 10*time.Second+501*time.Millisecond)
+		})
+	})
+	// The lock is released every 50 ms, and each time a new call from B arrives before A's retry.
+	t.Run("until it times out", func(t *testing.T) {
+		const work, wait = 50 * time.Millisecond, 5 * time.Second
+		forEach(t, chapters(3, 7), func(f *fixture) {
+			b := f.rival()
+			held, err := b.TryLock(ctx, name, ttl)
+			require.NoError(f, err)
+			waitCtx := f.timeout(wait)
+			waited := make(chan error, 1)
+			go func() { waited <- f.Do(waitCtx, name, ttl, f.mustNotRun) }()
+
+			for f.Now() < wait {
+				require.Empty(f, waited, "A is still waiting")
+				f.AdvanceTo(f.Now() + work)
+				require.NoError(f, held.Unlock(ctx))
+				held, err = b.TryLock(ctx, name, ttl)
+				require.NoError(f, err, "a newcomer acquires at its first attempt")
+			}
+			err = <-waited
+			assert.ErrorIs(f, err, f.chapter.ErrNotAcquired, "lock.go's ErrBusy")
+			assert.ErrorIs(f, err, context.DeadlineExceeded)
+		})
 	})
 }
 
