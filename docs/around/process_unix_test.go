@@ -22,6 +22,9 @@ import (
 )
 
 func TestKillingAProcessGroup(t *testing.T) {
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip("needs sh")
+	}
 	// The child waits until its input is closed, so it exits even if the test is killed.
 	// Without "; true", the job's shell could replace itself with the child.
 	const job = `sh -c 'echo started; read line; echo still running'; true`

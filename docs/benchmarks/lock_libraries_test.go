@@ -27,5 +27,6 @@ func TestRedsyncKeepsItsRetryDelay(t *testing.T) {
 
 	const firstAttempts = 2 // the holder's and the waiter's
 	attempts := int(nodes.sumInfo(t, "commandstats", "cmdstat_set:calls="))
+	assert.Positive(t, attempts)
 	assert.LessOrEqual(t, attempts, firstAttempts+maxRetries)
 }

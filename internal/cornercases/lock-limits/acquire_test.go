@@ -70,7 +70,7 @@ func TestNewcomerOvertakesAWaiter(t *testing.T) {
 			assert.Less(f, f.Now(), 10*time.Second+501*time.Millisecond)
 		})
 	})
-	// The lock is released every 50 ms, and each time a new call from B arrives before A's retry.
+	// The lock is released every 50 ms, and a new call from B acquires it at once, while A sleeps.
 	t.Run("until it times out", func(t *testing.T) {
 		const work, wait = 50 * time.Millisecond, 5 * time.Second
 		forEach(t, chapters(3, 7), func(f *fixture) {
@@ -91,6 +91,7 @@ func TestNewcomerOvertakesAWaiter(t *testing.T) {
 			err = <-waited
 			assert.ErrorIs(f, err, f.chapter.ErrNotAcquired, "lock.go's ErrBusy")
 			assert.ErrorIs(f, err, context.DeadlineExceeded)
+			require.NoError(f, held.Unlock(ctx))
 		})
 	})
 }
