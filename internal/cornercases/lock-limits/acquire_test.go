@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -14,7 +15,68 @@ import (
 
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/sim"
 )
+
+func TestMinimumTTLIs10ms(t *testing.T) {
+	forEach(t, chapters(1, 7), func(f *fixture) {
+		assert.ErrorContains(f, f.Do(ctx, name, 10*ms-1, nothing), "the minimum is 10ms")
+		_, err := f.TryLock(ctx, name, 10*ms)
+		require.NoError(f, err)
+		assert.Equal(f, 10*ms, f.Nodes()[0].TTL(key).Round(ms))
+	})
+}
+
+// The jitter cannot be seeded, so the test samples each wait 1,000 times. The samples must span 96%
+// of their range, which those of a correct lock fail to do about once in 10^16.
+func TestBackoffIsExponentialWithJitter(t *testing.T) {
+	delays := []time.Duration{
+		10 * ms, 20 * ms, 40 * ms, 80 * ms, 160 * ms, 320 * ms, 500 * ms, 500 * ms,
+	}
+	forEach(t, chapters(1, 7), func(f *fixture) {
+		var attempts []time.Duration
+		f.onSend(resp.Acquires, func() { attempts = append(attempts, f.Now()) })
+		for _, rdb := range f.rdbs {
+			rdb.AddHook(sim.HookFunc(replyBusy))
+		}
+		waits := make([][]time.Duration, len(delays))
+		for range 1000 {
+			attempts = nil
+			err := f.Do(f.timeout(2*time.Second), name, ttl, f.mustNotRun)
+			require.ErrorIs(f, err, f.chapter.ErrNotAcquired)
+			require.Greater(f, len(attempts), len(delays), "the delays are too long: %v", attempts)
+			for i := range delays {
+				waits[i] = append(waits[i], attempts[i+1]-attempts[i])
+			}
+		}
+		for i, delay := range delays {
+			shortest, longest := slices.Min(waits[i]), slices.Max(waits[i])
+			assert.GreaterOrEqual(f, shortest, delay/2, "wait %d", i+1)
+			assert.LessOrEqual(f, longest, delay, "wait %d", i+1)
+			assert.Greater(f, longest-shortest, delay/2*96/100, "the jitter of wait %d", i+1)
+		}
+	})
+}
+
+// replyBusy replies in place of a node, which is much faster than running a script.
+func replyBusy(_ context.Context, cmd redis.Cmder, _ redis.ProcessHook) error {
+	if cmd.Name() == "set" { // chapter 02
+		return redis.Nil
+	}
+	cmd.(*redis.Cmd).SetVal(int64(0))
+	return nil
+}
+
+func TestShutdownDuringAWaitIsBusyAndCancelled(t *testing.T) {
+	forEach(t, chapters(1, 7), func(f *fixture) {
+		f.lockAsRival()
+		ctx, shutDown := context.WithCancel(ctx)
+		time.AfterFunc(ms, shutDown) // before the first retry
+		err := f.Do(ctx, name, ttl, f.mustNotRun)
+		assert.ErrorIs(f, err, f.chapter.ErrNotAcquired)
+		assert.ErrorIs(f, err, context.Canceled)
+	})
+}
 
 // B holds the lock, and Redis goes down one second into A's wait of a minute.
 func TestOutageEndsTheWait(t *testing.T) {

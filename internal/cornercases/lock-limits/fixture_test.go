@@ -1,6 +1,6 @@
-// Package limits_test shows the limits of the chapters' lock.go files, in virtual time and with
-// the default timeouts and retries of go-redis v9.22 or later. The table in docs/lifting.md quotes
-// its figures, so change the two together.
+// Package limits_test tests the timing, errors and limits of the chapters' lock.go files, in
+// virtual time and with the default timeouts and retries of go-redis v9.22 or later. The table in
+// docs/lifting.md quotes its figures, so change the two together.
 package limits_test
 
 import (
@@ -26,6 +26,7 @@ const (
 	name = "order:1"
 	key  = "lock:order:1"
 	ttl  = 30 * time.Second
+	ms   = time.Millisecond
 )
 
 var ctx = context.Background()
@@ -162,6 +163,17 @@ func (f *fixture) silence(m resp.Match, n int) {
 	for range n {
 		f.a.DeliverLate(m) // never delivered
 	}
+}
+
+// onSend calls fn before A sends each matching request to its first node.
+func (f *fixture) onSend(matches resp.Match, fn func()) {
+	hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+		if matches(sim.Args(cmd)) {
+			fn()
+		}
+		return next(ctx, cmd)
+	}
+	f.rdbs[0].AddHook(sim.HookFunc(hook))
 }
 
 // executed returns the number of commands that the nodes have executed for a client.

@@ -15,6 +15,24 @@ import (
 	"example.com/redislock/internal/resp"
 )
 
+// A renewal is due after a third of the TTL, and a failed one is retried after a thirtieth.
+func TestRenewalSchedule(t *testing.T) {
+	forEach(t, chapters(4, 7), func(f *fixture) {
+		var renewals []time.Duration
+		f.onSend(resp.Extends, func() { renewals = append(renewals, f.Now().Round(ms)) })
+		lock, err := f.TryLock(ctx, name, 1500*ms)
+		require.NoError(f, err)
+		for _, node := range f.Nodes() {
+			node.FailCommands("ERR out of order")
+			time.AfterFunc(510*ms, node.Recover) // after one failed renewal
+		}
+		f.AdvanceTo(1150 * ms)
+		assert.Equal(f, []time.Duration{500 * ms, 550 * ms, 1050 * ms}, renewals)
+		assert.Equal(f, 1400*ms, f.Nodes()[0].TTL(key).Round(ms), "100 ms after a renewal")
+		require.NoError(f, lock.Unlock(ctx))
+	})
+}
+
 func TestHungWorkKeepsTheLock(t *testing.T) {
 	forEach(t, chapters(4, 7), func(f *fixture) {
 		err := f.Do(f.timeout(time.Minute), name, ttl, func(context.Context) error {
@@ -67,8 +85,9 @@ func TestLostKeyIsNoticedAtTheNextRenewal(t *testing.T) {
 			assert.NoError(f, workCtx.Err())
 			<-workCtx.Done()
 			assert.Equal(f, ttl/3, f.elapsed())
-			return nil
+			return workCtx.Err()
 		})
+		assert.ErrorIs(f, err, context.Canceled, "the work's error")
 		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
 	})
 }

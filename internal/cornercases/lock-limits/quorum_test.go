@@ -3,6 +3,7 @@ package limits_test
 import (
 	"context"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -15,6 +16,21 @@ import (
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 )
+
+func TestQuorumIsMoreThanHalfOfTheNodes(t *testing.T) {
+	forEach(t, chapters(6, 7), func(f *fixture) {
+		f.AddNode("N4").Crash()
+		f.AddNode("N5").Crash()
+		_, rdbs := f.connect("B")
+		do := func(up, down int) error {
+			nodes := slices.Concat(rdbs[:up], rdbs[3:3+down])
+			return f.chapter.New(locks.Options{}, nodes...).Do(f.timeout(ttl), name, ttl, nothing)
+		}
+		assert.NoError(f, do(1, 0))
+		assert.NoError(f, do(3, 2))
+		assert.ErrorContains(f, do(2, 2), "no quorum: 2 of 4 nodes failed")
+	})
+}
 
 // Three clients start together, and each is closest to another node.
 func TestSplitVoteLeavesEveryCallerBusy(t *testing.T) {

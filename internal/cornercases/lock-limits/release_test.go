@@ -34,6 +34,37 @@ func TestUnconfirmedReleaseIsErrLost(t *testing.T) {
 	})
 }
 
+func TestFailedReleaseKeepsTheWorksError(t *testing.T) {
+	forEach(t, chapters(1, 7), func(f *fixture) {
+		err := f.Do(ctx, name, ttl, func(context.Context) error {
+			for _, node := range f.Nodes() {
+				node.FailCommands("ERR out of order")
+			}
+			return assert.AnError
+		})
+		assert.ErrorIs(f, err, assert.AnError)
+		assert.ErrorContains(f, err, "out of order")
+		if f.chapter.Number() != "01" { // It has no ErrLost.
+			assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+		}
+	})
+}
+
+// In chapter 02, the key vanishes between GET and DEL. In 06 and 07, it stays only on N1: the
+// simulator's latency lets the hook run before any node gets the release.
+func TestLossFoundByTheReleaseKeepsTheWorksError(t *testing.T) {
+	forEach(t, chapters(2, 7), func(f *fixture) {
+		f.onSend(resp.Releases, func() {
+			for _, node := range f.Nodes()[len(f.Nodes())/2:] {
+				node.Delete(key)
+			}
+		})
+		err := f.Do(ctx, name, ttl, func(context.Context) error { return assert.AnError })
+		assert.ErrorIs(f, err, assert.AnError)
+		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
+	})
+}
+
 // go-redis dials five times, 100 ms apart. Before v9.24, it did that in each of its four attempts.
 func TestBriefRestartFailsARelease(t *testing.T) {
 	downtime := 500 * time.Millisecond
