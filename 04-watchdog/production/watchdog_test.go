@@ -10,6 +10,17 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
+// The contract checks the other defaults in docs/production.md.
+func TestDocumentedDefaults(t *testing.T) {
+	opts := defaultOptions()
+	assert.Equal(t, 10*time.Millisecond, opts.minBackoff)
+	assert.Equal(t, 500*time.Millisecond, opts.maxBackoff)
+	assert.Equal(t, 5*time.Second, opts.patience)
+	assert.Equal(t, unlimited, opts.maxWait)
+	assert.Equal(t, unlimited, opts.maxHold)
+	assert.Equal(t, 500*time.Millisecond, opts.renewTimeout(2*time.Second), "a quarter of the TTL")
+}
+
 func TestRenewalDelay(t *testing.T) {
 	valid := newValidity(time.Now(), 30*time.Second)
 	tests := map[string]struct {

@@ -281,7 +281,8 @@ var renewalCases = []testCase{
 			a.mustAcquire(key)
 			a.DeliverLate(resp.Extends) // never delivered
 			t.advanceTo(17 * time.Second)
-			assert.Len(t, t.renewalTimes(), 1)
+			// Sent at 10 s, it times out after a third of 19.698 s, and is retried 10 ms later.
+			assert.Equal(t, "[16.576s]", fmt.Sprint(t.renewalTimes()))
 		},
 	},
 	{
