@@ -2,6 +2,7 @@ package realservers_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"slices"
@@ -31,6 +32,7 @@ func TestWaitersLeaveTheHolderAConnection(t *testing.T) {
 	lock, err := locker.TryLock(ctx, "order:1", ttl)
 	require.NoError(t, err)
 	var waiters sync.WaitGroup
+	t.Cleanup(waiters.Wait) // after a failure, closing the client stops them
 	for range 20 {
 		waiters.Go(func() {
 			lock, err := locker.Lock(ctx, "order:1", ttl)
@@ -59,55 +61,91 @@ func TestWaitersLeaveTheHolderAConnection(t *testing.T) {
 	waiters.Wait()
 }
 
-const manyLeases = 10_000
-
 // acquireMany acquires the given number of different locks.
 func acquireMany(t testing.TB, locker *watchdog.Locker, leases int) []*watchdog.Lock {
 	held := make([]*watchdog.Lock, leases)
-	inParallel(leases, func(i int) {
-		lock, err := locker.TryLock(ctx, fmt.Sprint("order:", i), ttl)
-		assert.NoError(t, err)
-		held[i] = lock
+	t.Cleanup(func() {
+		if t.Failed() {
+			stopWatchdogs(held)
+		}
 	})
-	require.False(t, t.Failed())
+	errs := inParallel(leases, func(i int) (err error) {
+		held[i], err = locker.TryLock(ctx, fmt.Sprint("order:", i), ttl)
+		return err
+	})
+	requireNoErrors(t, errs, "acquires failed before the test gave up")
 	return held
-}
-
-// inParallel calls f(0) to f(n-1) from twenty goroutines.
-func inParallel(n int, f func(i int)) {
-	var wg sync.WaitGroup
-	for first := range 20 {
-		wg.Go(func() {
-			for i := first; i < n; i += 20 {
-				f(i)
-			}
-		})
-	}
-	wg.Wait()
 }
 
 // releaseAll checks that every lock is still held, and releases it.
 func releaseAll(t testing.TB, held []*watchdog.Lock) {
-	inParallel(len(held), func(i int) {
-		assert.NoError(t, context.Cause(held[i].Context()))
-		assert.NoError(t, held[i].Unlock(ctx))
+	errs := inParallel(len(held), func(i int) error {
+		if err := context.Cause(held[i].Context()); err != nil {
+			return err
+		}
+		return held[i].Unlock(ctx)
 	})
+	requireNoErrors(t, errs, "releases failed before the test gave up")
 }
 
-// One process keeps ten thousand leases alive beyond their first TTL.
+// stopWatchdogs releases all locks at once, so that it takes only one timeout if Redis is down.
+func stopWatchdogs(held []*watchdog.Lock) {
+	var wg sync.WaitGroup
+	for _, lock := range held {
+		if lock != nil {
+			wg.Go(func() { _ = lock.Unlock(ctx) })
+		}
+	}
+	wg.Wait()
+}
+
+// inParallel calls f(0) to f(n-1) from twenty goroutines, and returns the result of each goroutine.
+// They stop at their first error, because thousands of timeouts would take minutes.
+func inParallel(n int, f func(i int) error) []error {
+	const workers = 20
+	errs := make([]error, workers)
+	var wg sync.WaitGroup
+	for w := range workers {
+		wg.Go(func() {
+			for i := w; i < n && errs[w] == nil; i += workers {
+				errs[w] = f(i)
+			}
+		})
+	}
+	wg.Wait()
+	return errs
+}
+
+// requireNoErrors reports how many of errs are not nil, and the first three of those.
+func requireNoErrors(t testing.TB, errs []error, what string) {
+	t.Helper()
+	errs = slices.DeleteFunc(slices.Clone(errs), func(err error) bool { return err == nil })
+	first := errs[:min(len(errs), 3)]
+	require.NoError(t, errors.Join(first...), "%d %s", len(errs), what)
+}
+
+// One process keeps many leases alive beyond their first TTL.
 func TestManyLeasesOnARealServer(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
+	leases := max(100, testenv.LongRunSize(10_000))
 	server := redistest.Start(t)
 	rdb := server.Client(t)
-	held := acquireMany(t, watchdog.New(rdb), manyLeases)
+	held := acquireMany(t, watchdog.New(rdb), leases)
+
 	firstExpiry := time.Now().Add(ttl) // if nothing were renewed
-	require.Eventually(t, func() bool {
-		return !slices.ContainsFunc(held, func(lock *watchdog.Lock) bool {
-			return lock.Until().Before(firstExpiry.Add(ttl))
-		})
-	}, 3*ttl, 100*time.Millisecond, "a lease was not renewed")
-	require.EqualValues(t, manyLeases, server.Client(t).DBSize(ctx).Val())
+	awaitsRenewal := func(lock *watchdog.Lock) bool {
+		return lock.Context().Err() == nil && lock.Until().Before(firstExpiry.Add(ttl))
+	}
+	settled := func() bool { return !slices.ContainsFunc(held, awaitsRenewal) }
+	require.Eventually(t, settled, 3*ttl, 100*time.Millisecond, "neither renewed nor lost")
+	var causes []error
+	for _, lock := range held {
+		causes = append(causes, context.Cause(lock.Context()))
+	}
+	requireNoErrors(t, causes, "leases were lost")
+
+	require.EqualValues(t, leases, server.Client(t).DBSize(ctx).Val())
 	releaseAll(t, held)
 	require.Zero(t, server.Client(t).DBSize(ctx).Val())
 }

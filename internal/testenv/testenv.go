@@ -36,7 +36,7 @@ func SkipUnlessLong(t *testing.T) {
 	}
 }
 
-// LongRunSize scales the size of an optional, slow search: it returns 0 if REDISLOCK_LONG is not
+// LongRunSize scales the size of an optional, slow test: it returns 0 if REDISLOCK_LONG is not
 // set, size for 1, and a tenth of size for 0.1.
 func LongRunSize(size int) int {
 	scale, _ := strconv.ParseFloat(os.Getenv(longVariable), 64)

@@ -61,7 +61,7 @@ func TestWaitersSurviveSentinelFailover(t *testing.T) {
 	awaitQueueLength(t, replica, waiters)
 
 	holders.Add(-1)
-	require.NoError(t, unlockUnderLoad(held))
+	require.NoError(t, unlockUnderLoad(t.Context(), held))
 	allFinished := func() bool { return finished.Load() == waiters }
 	require.Eventually(t, allFinished, waitTimeout, pollInterval, "a waiter is stuck")
 }

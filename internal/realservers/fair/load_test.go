@@ -16,9 +16,9 @@ import (
 	"example.com/redislock/internal/testenv"
 )
 
-func TestTenThousandWaitersAllAcquire(t *testing.T) {
+func TestManyWaitersAllAcquire(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	const waiters = 10_000
+	waiters := max(100, testenv.LongRunSize(10_000))
 	for name, keys := range map[string]int{"one key": 1, "many keys": waiters} {
 		t.Run(name, func(t *testing.T) { testManyWaiters(t, waiters, keys) })
 	}
@@ -38,20 +38,26 @@ func testManyWaiters(t *testing.T, waiters, keys int) {
 	}
 
 	var wg sync.WaitGroup
+	t.Cleanup(wg.Wait) // t.Context is cancelled first, which stops the waiters
+	failures := make(chan error, waiters)
+	defer assertNoFailures(t, failures) // deferred, because they also explain an incomplete queue
 	for i := range waiters {
 		if i%100 == 0 {
 			time.Sleep(20 * time.Millisecond) // spread the arrivals
 		}
 		wg.Go(func() {
-			lock, err := locker.Lock(ctx, name(i), time.Minute)
-			if assert.NoError(t, err) {
-				assert.NoError(t, unlockUnderLoad(lock))
+			lock, err := locker.Lock(t.Context(), name(i), time.Minute)
+			if err == nil {
+				err = unlockUnderLoad(t.Context(), lock)
+			}
+			if err != nil {
+				failures <- err
 			}
 		})
 	}
 	require.Eventually(t, func() bool {
 		return admin.ZCard(ctx, queueKey).Val() == int64(waiters/keys) && countQueues(admin) == keys
-	}, time.Minute, 100*time.Millisecond)
+	}, time.Minute, 100*time.Millisecond, "not all waiters are in a queue")
 
 	start := time.Now()
 	for i := range keys {
@@ -61,16 +67,27 @@ func testManyWaiters(t *testing.T, waiters, keys int) {
 	t.Log("all waiters finished after", time.Since(start))
 }
 
+// assertNoFailures reports how many waiters have failed so far, and the first three errors.
+func assertNoFailures(t *testing.T, failures <-chan error) {
+	count := len(failures)
+	var first []error
+	for range min(count, 3) {
+		first = append(first, <-failures)
+	}
+	assert.NoError(t, errors.Join(first...), "%d waiters failed", count)
+}
+
 // unlockUnderLoad repeats an Unlock that times out. With thousands of commands waiting for a
 // connection, a busy machine needs more than its two seconds.
-func unlockUnderLoad(lock *fair.Lock) error {
-	deadline := time.Now().Add(2 * time.Minute)
+func unlockUnderLoad(ctx context.Context, lock *fair.Lock) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
 	for {
 		err := lock.Unlock(ctx)
 		if errors.Is(err, fair.ErrReleaseUnconfirmed) {
 			return nil // the send that timed out was executed
 		}
-		if !errors.Is(err, context.DeadlineExceeded) || time.Now().After(deadline) {
+		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
 			return err
 		}
 	}
