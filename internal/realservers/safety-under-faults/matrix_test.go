@@ -15,7 +15,8 @@ type fault struct {
 	// inject also verifies that the fault fired, so that a case cannot pass vacuously.
 	inject func(*testing.T, *topology, workloads)
 
-	holderTTL time.Duration // of the quiet holders
+	holderTTL  time.Duration // of the quiet holders
+	renewEvery time.Duration // of the quiet holders; 0 for a third of their TTL
 
 	// needsSettings means that go-redis's defaults may lose the lock.
 	needsSettings bool
@@ -54,6 +55,15 @@ var (
 		holderTTL:     longTTL,
 		needsSettings: true,
 	}
+
+	// The stall outlasts the ReadTimeout of the Sentinel settings, so many clients reconnect. On a
+	// busy machine, their TLS handshakes can more than double the outage.
+	stallWithReconnects = fault{
+		name:       "stall",
+		inject:     stallServers,
+		holderTTL:  longTTL,
+		renewEvery: 5 * time.Second, // at a third of the TTL, renewals would often miss the stall
+	}
 )
 
 // matrix lists the faults for each topology.
@@ -91,7 +101,7 @@ var matrix = []struct {
 		config: managed(),
 		faults: []fault{failover, hungSentinel},
 		longFaults: []fault{
-			hungMachine, slowReplies, sentinelsDown, rotatedPassword, stall,
+			hungMachine, slowReplies, sentinelsDown, rotatedPassword, stallWithReconnects,
 			restart, killedConns, halfOpenConns, latency,
 		},
 	},

@@ -75,7 +75,7 @@ func TestLocksStaySafe(t *testing.T) {
 
 func testFault(t *testing.T, topo *topology, fault fault) {
 	topo.needsSettings = fault.needsSettings
-	all := startWorkloads(t, topo, fault.holderTTL)
+	all := startWorkloads(t, topo, fault)
 	all.awaitProgress(2)
 	fault.inject(t, topo, all)
 	injected := time.Now()
@@ -88,13 +88,13 @@ func testFault(t *testing.T, topo *topology, fault fault) {
 	topo.verifyPermissions(t)
 }
 
-func startWorkloads(t *testing.T, topo *topology, holderTTL time.Duration) workloads {
+func startWorkloads(t *testing.T, topo *topology, f fault) workloads {
 	startUps <- struct{}{}
 	defer func() { <-startUps }()
 	var all workloads
 	for _, ch := range topo.usableLocks() {
 		w := startWorkload(t, ch, topo)
-		w.startQuietHolders(topo, holderTTL)
+		w.startQuietHolders(topo, f)
 		all = append(all, w)
 	}
 	return all

@@ -90,13 +90,15 @@ func startWorkload(t *testing.T, ch locks.Chapter, topo *topology) *workload {
 	return w
 }
 
-func (w *workload) startQuietHolders(topo *topology, ttl time.Duration) {
+func (w *workload) startQuietHolders(topo *topology, f fault) {
 	if w.chapter.IsSmall || !renews(w.chapter) {
 		return
 	}
 	w.quiet = map[settings]*holder{}
 	for _, s := range []settings{recommended, defaults} {
-		w.quiet[s] = startHolder(w.t, topo, w.spec(s, holderUser), w.newLongHeldName(), ttl)
+		spec := w.spec(s, holderUser)
+		spec.renewEvery = f.renewEvery
+		w.quiet[s] = startHolder(w.t, topo, spec, w.newLongHeldName(), f.holderTTL)
 	}
 }
 
