@@ -34,7 +34,6 @@ step() {
 # print_summary fails if any step has failed.
 print_summary() {
   local title
-  echo
   for title in "${failed_steps[@]}"; do
     echo "FAILED: $title"
   done
