@@ -92,6 +92,25 @@ func TestOutageEndsTheWait(t *testing.T) {
 	})
 }
 
+// The stall outlasts the TTL, but neither go-redis's ReadTimeout nor A's wait of a minute.
+func TestLateReplyFailsTheAcquire(t *testing.T) {
+	const ttl, stall = 2 * time.Second, 2500 * ms
+	forEach(t, chapters(4, 5), func(f *fixture) {
+		node := f.Nodes()[0]
+		f.openConnections(1)
+		node.Hang()
+		time.AfterFunc(stall, node.Resume)
+
+		err := f.Do(f.timeout(time.Minute), name, ttl, f.mustNotRun)
+		require.EqualError(f, err, "the lease ran out before Redis replied")
+		assert.Equal(f, stall, f.Now(), "the wait ends with the reply")
+		assert.Equal(f, ttl, node.TTL(key), "the key stays")
+
+		assert.NoError(f, f.Do(f.timeout(time.Minute), name, ttl, nothing), "a second call")
+		assert.GreaterOrEqual(f, f.Now(), stall+ttl, "it has waited for that key to expire")
+	})
+}
+
 // lockAsRival has B acquire the lock, and never release it.
 func (f *fixture) lockAsRival() {
 	_, err := f.rival().TryLock(ctx, name, ttl)
