@@ -42,7 +42,9 @@ func TestManyLeasesStayRenewed(t *testing.T) {
 		})
 		defer func() {
 			assert.NoError(t, rdb.Close())
-			time.Sleep(ttl) // virtual; after a failure, this outlasts the remaining watchdogs
+			if t.Failed() {
+				time.Sleep(ttl) // virtual; outlasts the remaining watchdogs
+			}
 		}()
 		locker := watchdog.New(rdb)
 		var held []*watchdog.Lock
