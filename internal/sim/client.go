@@ -27,6 +27,10 @@ const (
 // Client is a simulated process. It has a go-redis client for each node that it uses, and runs the
 // scenario's tasks one after another.
 type Client struct {
+	// OnScript, if set, receives a trace of each script that the client sends: its arguments,
+	// commands and result. It is called with the world's mutex held.
+	OnScript func(trace string)
+
 	world    *World
 	name     string
 	rdbs     []*redis.Client

@@ -67,12 +67,16 @@ func (n *Node) execute(r *request) string {
 }
 
 // dispatch passes a request to miniredis and returns the RESP reply.
-func (n *Node) dispatch(r *request) string {
+func (n *Node) dispatch(r *request) (reply string) {
 	if n.errorReply != "" && !resp.IsSetup(r.args) {
 		return proto.Error(n.errorReply)
 	}
 	if r.name() == "SUBSCRIBE" {
 		return n.subscribe(r)
+	}
+	if r.client.OnScript != nil && strings.HasPrefix(strings.ToUpper(r.args[0]), "EVAL") {
+		finishTrace := n.traceScript(r)
+		defer func() { finishTrace(reply) }()
 	}
 	r.conn.peerOutput.Reset()
 	n.server.Server().Dispatch(r.conn.peer, r.args)

@@ -60,6 +60,10 @@ const notImplemented = "not implemented"
 
 var rejectionParts = regexp.MustCompile(`Requirement: (.+) Observed: .+ Likely cause: (.+)`)
 
+const traceHeading = "The last script"
+
+var aboutGoCode = regexp.MustCompile(`Do |Watch|deadline|returns the error`)
+
 // judge runs the candidate's test and checks the verdict.
 func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
 	output, status, err := e.repo.Exec(repo.CleanEnv(), binary,
@@ -71,6 +75,7 @@ func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
 	assert.Equal(t, c.failure == "", status == 0, "whether it is accepted")
 	if c.failure == "" || c.failure == notImplemented {
 		assert.Contains(t, report, c.failure)
+		assert.NotContains(t, report, traceHeading)
 		return
 	}
 	assert.Empty(t, term.TooWide(report))
@@ -81,6 +86,13 @@ func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
 	assert.Contains(t, rejection[2], causes[c.name])
 	assert.Contains(t, unwrapped, strings.TrimSuffix(rejection[1], ".")+" ... FAILED",
 		"the list and the report must blame the same requirement")
+
+	_, trace, _ := strings.Cut(unwrapped, traceHeading)
+	trace, _, _ = strings.Cut(trace, "Requirement:")
+	assert.Contains(t, trace, traces[c.name])
+	if e.number == "06" || aboutGoCode.MatchString(rejection[1]) {
+		assert.Empty(t, trace, "the requirement does not test a script")
+	}
 }
 
 // A mistake quotes lock.go, so a change there can make it stale.
@@ -95,6 +107,9 @@ func TestMistakesApply(t *testing.T) {
 	}
 	for name := range causes {
 		assert.Contains(t, names, name, "a cause for a mistake that does not exist")
+	}
+	for name := range traces {
+		assert.Contains(t, names, name, "a trace for a mistake that does not exist")
 	}
 }
 

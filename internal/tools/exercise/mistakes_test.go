@@ -109,6 +109,14 @@ var causes = map[string]string{
 	"Eval outlives the timeout":         "go-redis resends",
 }
 
+// traces has the part of the script's trace that reveals a mistake.
+var traces = map[string]string{
+	"Duration sent as it is":        `ARGV = {"<A's token>", "2500000000"}`,
+	"missing key compared with nil": "GET lock:order → false",
+	"HEXISTS as a condition":        "HEXISTS lock:order <A's token> → 0",
+	"Lua syntax error":              "fails: ERR Error compiling script",
+}
+
 var mistakes = map[string][]mistake{
 	"01": {
 		{"EXISTS then SET", "Only one of two concurrent clients acquires the lock", []edit{

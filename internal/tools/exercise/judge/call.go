@@ -3,6 +3,7 @@ package judge
 import (
 	"errors"
 	"strings"
+	"sync/atomic"
 	"testing/synctest"
 	"time"
 
@@ -11,9 +12,11 @@ import (
 
 // call is a call into the solution. It has its own goroutine, because a fault may suspend it.
 type call struct {
-	trial *trial
-	name  string // "A's Acquire"
-	done  chan struct{}
+	trial    *trial
+	name     string                 // "A's Acquire"
+	previous *call                  // by either client
+	script   atomic.Pointer[string] // the trace of its last script
+	done     chan struct{}
 
 	// Valid once done is closed.
 	ok  bool
@@ -24,9 +27,13 @@ type call struct {
 // the reader gets its stack trace.
 func (tr *trial) start(caller *client, name string, fn func() (bool, error)) *call {
 	c := &call{trial: tr, name: caller.Name() + "'s " + name, done: make(chan struct{})}
+	c.previous = tr.lastStarted
+	tr.lastStarted = c
+	caller.running.Store(c)
 	caller.note("calls " + name)
 	go func() {
 		c.ok, c.err = fn()
+		caller.running.Store(nil)
 		close(c.done)
 	}()
 	synctest.Wait()
@@ -35,6 +42,7 @@ func (tr *trial) start(caller *client, name string, fn func() (bool, error)) *ca
 
 // within fails the trial unless the call returns within timeout.
 func (c *call) within(timeout time.Duration) *call {
+	c.trial.lastChecked = c
 	select {
 	case <-c.done:
 		synctest.Wait()
@@ -83,6 +91,7 @@ func (c *call) expectFailure(reason string) {
 func (c *call) expectError(reason string) {
 	c.within(callTimeout)
 	if c.err == nil {
+		c.trial.hideScripts = true
 		c.trial.fail("%s returned a nil error, although %s.", c.name, reason)
 	}
 }

@@ -24,6 +24,7 @@ type job struct {
 func (s Lock02) do(tr *trial, c *client) *job { return s.doWithTTL(tr, c, ttl) }
 
 func (s Lock02) doWithTTL(tr *trial, c *client, ttl time.Duration) *job {
+	tr.hideScripts = true
 	ctx, cancel := context.WithCancel(tr.ctx)
 	j := &job{cancel: cancel, started: make(chan struct{}), outcome: make(chan error)}
 	work := func(workCtx context.Context) error {

@@ -70,6 +70,7 @@ func (l lock) renewRequirements() []requirement {
 const roundTrip = 100 * time.Millisecond
 
 func (l lock) computesDeadline(tr *trial) {
+	tr.hideScripts = true
 	tr.suspect("The deadline counts from the reply, or has no margin. Note the time before you " +
 		"send, and add ttl minus at least 1%.")
 	tr.delayReplies(tr.a, roundTrip)
@@ -96,6 +97,7 @@ func (tr *trial) expectDeadline(h *hold) {
 }
 
 func (l lock) rejectsLateReply(tr *trial) {
+	tr.hideScripts = true
 	tr.suspect("Acquire counts the deadline from the reply, does not check it after the reply, " +
 		"reports a late reply as busy, or overwrites errLateReply with a cleanup's result.")
 	tr.delayReplies(tr.a, roundTrip)

@@ -35,6 +35,7 @@ type watchdog struct {
 }
 
 func (l lock) acquireAndWatch(tr *trial, h *hold) watchdog {
+	tr.hideScripts = true
 	l.acquire(tr, h).expect(true, "the lock is free")
 	ctx, stop := context.WithCancel(tr.ctx)
 	w := watchdog{trial: tr, ttl: h.ttl, stop: stop, cancelledAt: new(atomic.Int64)}

@@ -73,6 +73,7 @@ func (tr *trial) useNodes(count int) []*sim.Node {
 
 // connectNodes grows the trial to count nodes and connects both clients to all of them.
 func (tr *trial) connectNodes(count int, option func(*redis.Options)) []*sim.Node {
+	tr.hideScripts = true
 	for n := 2; n <= count; n++ {
 		tr.world.AddNode(strconv.Itoa(n))
 	}
@@ -185,6 +186,7 @@ func (l lock) releasesNodeAtomically(tr *trial) {
 }
 
 func (l lock) releasesNodeAtomicallyAfterError(tr *trial) {
+	tr.hideScripts = true
 	tr.a.nodes = []*redis.Client{tr.a.rdb}
 	tr.b.nodes = []*redis.Client{tr.b.rdb}
 	l.releasesAtomicallyAfterError(tr)

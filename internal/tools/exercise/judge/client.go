@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -26,6 +25,7 @@ type client struct {
 	owner string          // for the reentrant lock
 
 	world      *sim.World
+	running    atomic.Pointer[call]
 	replyDelay atomic.Int64 // a time.Duration
 	requests   atomic.Int64
 	ranScript  atomic.Bool
@@ -36,6 +36,7 @@ type client struct {
 func newClient(w *sim.World, name string, node *sim.Node) *client {
 	c := &client{world: w}
 	c.Client = w.AddClient(name, node, c.configure)
+	c.OnScript = c.keepScript
 	c.rdb = c.Redis().(*redis.Client)
 	return c
 }
@@ -108,9 +109,6 @@ func (c clientConn) Write(request []byte) (int, error) {
 	if c.client.flooded() {
 		// Commands take no virtual time, so a loop that never sleeps would stop the clock.
 		select {}
-	}
-	if bytes.Contains(request, []byte("redis.call")) {
-		c.client.ranScript.Store(true)
 	}
 	if c.client.redisHangs.Load() { // A timeline shows only the commands that Redis executes.
 		c.client.note("blocks in a call to Redis")

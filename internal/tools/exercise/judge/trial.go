@@ -29,6 +29,9 @@ type trial struct {
 	statement string // the requirement
 	cause     string // the likely cause of a violation at this point of the scenario
 
+	lastStarted, lastChecked *call
+	hideScripts              bool // the scenario tests Go code, so a script's trace would mislead
+
 	faultPosition int // which command the fault hits, counted from 1
 	faultFired    atomic.Bool
 	report        string // describes the violation, if there was one
@@ -68,6 +71,7 @@ func (tr *trial) recoverLeak() {
 	}
 	if tr.report == "" {
 		tr.statement = noLeak
+		tr.hideScripts = true
 		tr.suspect("A goroutine sends to an unbuffered channel that nobody reads any more, or a " +
 			"loop does not watch its context.")
 		tr.leak = tr.describe("A goroutine is still waiting a minute after its context was " +

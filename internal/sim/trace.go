@@ -1,0 +1,118 @@
+package sim
+
+// This file traces scripts for Client.OnScript. All of it requires the world's mutex.
+
+import (
+	"bufio"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/alicebob/miniredis/v2/proto"
+	"github.com/alicebob/miniredis/v2/server"
+)
+
+// ReturnsNil ends the trace of a script that returns nil or false. Both cause the same reply.
+const ReturnsNil = "returns nil or false"
+
+const maxTracedCommands = 12
+
+// traceScript records the commands of the script in r. Call finish with the script's reply.
+func (n *Node) traceScript(r *request) (finish func(reply string)) {
+	lines := scriptArguments(r.args)
+	commands := 0
+	srv := n.server.Server()
+	var recorder *server.Peer
+	// miniredis dispatches each redis.call with a new peer. A hook does not see replies, so this one
+	// runs the command itself, and passes the reply on.
+	srv.SetPreHook(func(peer *server.Peer, name string, args ...string) (handled bool) {
+		if peer == r.conn.peer || peer == recorder {
+			return false
+		}
+		commands++
+		if commands > maxTracedCommands {
+			return false
+		}
+		var reply strings.Builder
+		recorder = server.NewPeer(bufio.NewWriter(&reply))
+		recorder.Ctx = peer.Ctx
+		command := append([]string{name}, args...)
+		srv.Dispatch(recorder, command)
+		recorder.Flush()
+		peer.WriteRaw(reply.String())
+		lines = append(lines, commandLine(command)+" → "+luaValue(reply.String()))
+		return true
+	})
+	return func(reply string) {
+		srv.SetPreHook(nil)
+		if commands > maxTracedCommands {
+			lines = append(lines, fmt.Sprintf("… and %d more", commands-maxTracedCommands))
+		}
+		trace := strings.Join(append(lines, scriptResult(reply)), "\n")
+		label := func(token string) string {
+			return "<" + n.world.tokens.replace(r.client.name, token) + ">"
+		}
+		r.client.OnScript(tokenPattern.ReplaceAllStringFunc(trace, label))
+	}
+}
+
+// scriptArguments returns the lines for KEYS and ARGV, or none if the EVAL is malformed.
+func scriptArguments(eval []string) []string {
+	if len(eval) < 3 {
+		return nil
+	}
+	args := eval[3:]
+	numKeys, err := strconv.Atoi(eval[2])
+	if err != nil || numKeys < 0 || numKeys > len(args) {
+		return nil
+	}
+	return []string{
+		"KEYS = " + luaValue(proto.Strings(args[:numKeys]...)),
+		"ARGV = " + luaValue(proto.Strings(args[numKeys:]...)),
+	}
+}
+
+// commandLine quotes only the arguments that would be unclear without quotes.
+func commandLine(command []string) string {
+	var words []string
+	for _, arg := range command {
+		if quoted := strconv.Quote(arg); arg == "" || strings.ContainsAny(quoted, ` \`) {
+			arg = quoted
+		}
+		words = append(words, arg)
+	}
+	return strings.Join(words, " ")
+}
+
+func scriptResult(reply string) string {
+	switch {
+	case reply == proto.Inline("QUEUED"):
+		return "is queued in a transaction, where it is not traced"
+	case reply == proto.Nil, reply == proto.NilResp3:
+		return ReturnsNil
+	case strings.HasPrefix(reply, "-"):
+		return "fails: " + formatReply(reply)
+	}
+	return "returns " + luaValue(reply)
+}
+
+// luaValue formats a RESP reply as the Lua value that Redis converts it to.
+func luaValue(reply string) string {
+	switch {
+	case reply == proto.Nil, reply == proto.NilResp3, reply == proto.NilList:
+		return "false"
+	case strings.HasPrefix(reply, ":"):
+		return formatReply(reply)
+	case strings.HasPrefix(reply, "$"):
+		return strconv.Quote(formatReply(reply))
+	case strings.HasPrefix(reply, "+"):
+		return fmt.Sprintf("{ok = %q}", formatReply(reply))
+	case strings.HasPrefix(reply, "-"):
+		return fmt.Sprintf("{err = %q}", formatReply(reply))
+	}
+	items, _ := proto.ReadArray(reply) // RESP2 has no other type.
+	for i, item := range items {
+		items[i] = luaValue(item)
+	}
+	return "{" + strings.Join(items, ", ") + "}"
+}

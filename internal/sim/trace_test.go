@@ -1,0 +1,149 @@
+package sim
+
+import (
+	"crypto/rand"
+	"strings"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/redistest"
+)
+
+// lastTrace returns the lines of the last script's trace. It also runs send without a trace, to
+// check that tracing changes no reply and no timeline.
+func lastTrace(t *testing.T, send func(redis.UniversalClient)) []string {
+	var last string
+	traced := Run(t, func(w *World) {
+		a := w.AddClient("A", w.AddNode("Redis"))
+		a.OnScript = func(trace string) { last = trace }
+		send(a.Redis())
+	})
+	untraced := Run(t, func(w *World) { send(w.AddClient("A", w.AddNode("Redis")).Redis()) })
+	require.Equal(t, untraced, traced)
+	return strings.Split(last, "\n")
+}
+
+// traceBody returns a script's trace without KEYS and ARGV.
+func traceBody(t *testing.T, script string) []string {
+	lines := lastTrace(t, func(rdb redis.UniversalClient) { rdb.Eval(ctx, script, nil) })
+	require.Greater(t, len(lines), 2)
+	return lines[2:]
+}
+
+func TestTraceNamesTokens(t *testing.T) {
+	script := redis.NewScript(`
+		redis.call('set', KEYS[1], 'by:' .. ARGV[1], 'NX', 'PX', ARGV[2])
+		return redis.call('GET', KEYS[1])`)
+	lines := lastTrace(t, func(rdb redis.UniversalClient) {
+		script.Run(ctx, rdb, []string{"k"}, rand.Text(), 2500) // falls back to EVAL
+		script.Run(ctx, rdb, []string{"k"}, rand.Text(), 2500) // EVALSHA
+		rdb.Del(ctx, "k")
+	})
+	assert.Equal(t, []string{
+		`KEYS = {"k"}`,
+		`ARGV = {"<A's token 2>", "2500"}`,
+		`SET k by:<A's token 2> NX PX 2500 → false`,
+		`GET k → "by:<A's token>"`,
+		`returns "by:<A's token>"`,
+	}, lines)
+}
+
+func TestTraceOfScript(t *testing.T) {
+	const notInteger = "ERR value is not an integer or out of range"
+	const failedCommand = `INCRBY k x → {err = "` + notInteger + `"}`
+	for script, want := range map[string][]string{
+		"return 0":                 {"returns 0"},
+		"return false":             {"returns nil or false"},
+		"local unused":             {"returns nil or false"},
+		"return {1, {'1', false}}": {`returns {1, {"1", false}}`},
+
+		`redis.call('RPUSH', 'k', '', 'a b', 'a\nb') return 1`: {
+			`RPUSH k "" "a b" "a\nb" → 3`, "returns 1",
+		},
+		"redis.pcall('INCRBY', 'k', 'x') return redis.call('INCR', 'k')": {
+			failedCommand, "INCR k → 1", "returns 1",
+		},
+		"redis.call('INCRBY', 'k', 'x') return redis.call('INCR', 'k')": {
+			failedCommand, "fails: " + notInteger,
+		},
+		"redis.call('INCR', 'k') error('no')": {"INCR k → 1", "fails: ERR user_script:1: no"},
+	} {
+		assert.Equal(t, want, traceBody(t, script), script)
+	}
+}
+
+func TestTraceCountsTheRestOfALoop(t *testing.T) {
+	lines := traceBody(t, "local n for i = 1, 1000 do n = redis.call('INCR', 'k') end return n")
+	require.Len(t, lines, 14)
+	assert.Equal(t, []string{"INCR k → 12", "… and 988 more", "returns 1000"}, lines[11:])
+}
+
+func TestTraceOfMalformedEval(t *testing.T) {
+	for _, request := range [][]any{
+		{"EVAL"},
+		{"EVAL", "return 1"},
+		{"EVAL", "return 1", "k"},
+		{"EVAL", "return 1", -1},
+		{"EVAL", "return 1", 2, "k"},
+	} {
+		var err error
+		lines := lastTrace(t, func(rdb redis.UniversalClient) { err = rdb.Do(ctx, request...).Err() })
+		require.Error(t, err)
+		assert.Equal(t, []string{"fails: " + err.Error()}, lines)
+	}
+}
+
+func TestTraceOfScriptInTransaction(t *testing.T) {
+	lines := lastTrace(t, func(rdb redis.UniversalClient) {
+		tx := rdb.TxPipeline()
+		tx.Eval(ctx, "return redis.call('INCR', KEYS[1])", []string{"k"})
+		_, err := tx.Exec(ctx)
+		assert.NoError(t, err)
+	})
+	assert.Equal(t, []string{
+		`KEYS = {"k"}`, "ARGV = {}", "is queued in a transaction, where it is not traced",
+	}, lines)
+}
+
+// describeReply runs the command in ARGV, and lets Lua itself describe the reply.
+const describeReply = `
+local function describe(v)
+	if type(v) == 'string' then return '"' .. v .. '"' end
+	if type(v) ~= 'table' then return tostring(v) end
+	if v.ok then return '{ok = ' .. describe(v.ok) .. '}' end
+	if v.err then return '{err = ' .. describe(v.err) .. '}' end
+	local items = {}
+	for i, item in ipairs(v) do items[i] = describe(item) end
+	return '{' .. table.concat(items, ', ') .. '}'
+end
+return describe(redis.pcall(unpack(ARGV)))`
+
+func TestTraceShowsRepliesAsLuaSeesThemInRedis(t *testing.T) {
+	commands := []string{
+		"GET s", "PTTL s", "SET s 10 NX", "SET s 10 NX", "SETNX s 10", "GET s", "INCR s", "PTTL s",
+		"PEXPIRE s 600000", "EXISTS s", "TYPE s", "HGET s f", "DEL s",
+		"HGETALL h", "HVALS h", "HGET h f", "HSET h f 10", "HSET h f 10", "HMSET h f 10", "HGETALL h",
+		"HVALS h", "HMGET h f g", "HEXISTS h g", "HSCAN h 0", "HDEL h f",
+		"SADD set a", "SISMEMBER set a", "SMEMBERS set", "ZADD z 10 a", "ZSCORE z a",
+	}
+	realRedis := redistest.Start(t).Client(t)
+	var want []string
+	for _, command := range commands {
+		reply, err := realRedis.Eval(ctx, describeReply, nil, strings.Fields(command)).Text()
+		require.NoError(t, err, command)
+		want = append(want, command+" → "+reply)
+	}
+
+	var got []string
+	Run(t, func(w *World) {
+		a := w.AddClient("A", w.AddNode("Redis"))
+		a.OnScript = func(trace string) { got = append(got, strings.Split(trace, "\n")[2]) }
+		for _, command := range commands {
+			a.Redis().Eval(ctx, describeReply, nil, strings.Fields(command))
+		}
+	})
+	assert.Equal(t, want, got)
+}
