@@ -107,14 +107,39 @@ var causes = map[string]string{
 	"retry removes the TTL":             "finds its own token",
 	"retry shortens the TTL":            "another hold may need a longer one",
 	"Eval outlives the timeout":         "go-redis resends",
+	"Write returns HSET's reply":        "stores the value but does not return true",
+	"String instead of Text":            "String()",
+	"owner and token swapped":           "Acquire and Release disagree",
+	"HGETALL read as a map":             "misreads the stored one",
+	"SET's reply compared with 'OK'":    "takes the wrong branch",
+	"list indexed from 0":               "the first item of a list is [1]",
+	"missing key is an error":           "not a failure",
+	"missing value returned as false":   "not a failure",
+	"tokens compared as strings":        "Use tonumber",
+	"script does not delete":            "Release deletes another key or nothing",
+	"Renew's token and TTL swapped":     "does not find its token",
+	"renews before the check":           "before it checks the token",
+	"margin of 99%":                     "margin is too large",
+	"owner compared with a list":        "misreads a reply",
+	"nested acquire adds no hold":       "A nested Acquire does not add",
+	"wrong value in the lock's key":     "another value than the token",
+	"fence not returned":                "does not return the counter",
+	"value stored before the check":     "before it checks the fence",
+	"fence stored before the check":     "before it checks the fence",
 }
 
 // traces has the part of the script's trace that reveals a mistake.
 var traces = map[string]string{
-	"Duration sent as it is":        `ARGV = {"<A's token>", "2500000000"}`,
-	"missing key compared with nil": "GET lock:order → false",
-	"HEXISTS as a condition":        "HEXISTS lock:order <A's token> → 0",
-	"Lua syntax error":              "fails: ERR Error compiling script",
+	"Duration sent as it is":         `ARGV = {"<A's token>", "2500000000"}`,
+	"missing key compared with nil":  "GET lock:order → false",
+	"HEXISTS as a condition":         "HEXISTS lock:order <A's token> → 0",
+	"Lua syntax error":               "fails: ERR Error compiling script",
+	"Write returns HSET's reply":     `HSET guard:stock fence 10 value "a:1, b|2" → 0 returns 0`,
+	"String instead of Text":         `returns ""`,
+	"owner and token swapped":        "HSET lock:order <A's owner> <A's token> → 1",
+	"HGETALL read as a map":          `HGETALL guard:stock → {"fence", "10", "value", "new"}`,
+	"SET's reply compared with 'OK'": `NX PX 2500 → {ok = "OK"} GET`,
+	"list indexed from 0":            `HVALS lock:order → {"<A's owner>"} HSET`,
 }
 
 var mistakes = map[string][]mistake{
@@ -282,6 +307,9 @@ var mistakes = map[string][]mistake{
 		{"no drift margin", "The deadline is at least 1% of ttl before", []edit{
 			{"validUntil", " - ttl/100", ""},
 		}},
+		{"margin of 99%", "The deadline is at least 1% of ttl before", []edit{
+			{"validUntil", " - ttl/100", "/100"},
+		}},
 		{"acquire counted from the reply", "The deadline is at least 1% of ttl before",
 			[]edit{{"Acquire", "return deadline,", "return validUntil(time.Now(), ttl),"}}},
 		{"deadline computed after the reply", "After the deadline, Acquire returns false", []edit{
@@ -299,6 +327,12 @@ var mistakes = map[string][]mistake{
 		}},
 		{"Lua syntax error", "Renew resets the holder's TTL to ttl", []edit{
 			{"renewScript", "return 0 end", "return 0"},
+		}},
+		{"Renew's token and TTL swapped", "Renew resets the holder's TTL to ttl", []edit{
+			{"Renew", "token, ttl.Milliseconds()", "ttl.Milliseconds(), token"},
+		}},
+		{"renews before the check", "Renew returns false for another client's key", []edit{
+			{"renewScript", tokenCheck, "redis.call('PEXPIRE', key, ttl) " + tokenCheck},
 		}},
 		{"bare PEXPIRE", "Renew returns false for another client's key", []edit{
 			{"renewScript", tokenCheck, ""},
@@ -425,6 +459,18 @@ var mistakes = map[string][]mistake{
 		}},
 		{"owner not compared", "On a busy lock, Acquire returns false", []edit{
 			{"acquireScript", "current ~= owner", "false"},
+		}},
+		{"list indexed from 0", "On a busy lock, Acquire returns false", []edit{
+			{"acquireScript", "key)[1]", "key)[0]"},
+		}},
+		{"owner and token swapped", "Release frees the lock", []edit{
+			{"Acquire", "token, ttl.Milliseconds(), owner", "owner, ttl.Milliseconds(), token"},
+		}},
+		{"owner compared with a list", "The owner can acquire the lock again", []edit{
+			{"acquireScript", "current ~= owner", "redis.call('HVALS', key) ~= owner"},
+		}},
+		{"nested acquire adds no hold", "Only the last Release frees the lock", []edit{
+			{"acquireScript", "return 0 end", "return 0 elseif current then return 1 end"},
 		}},
 		{"owner field left behind", "Release frees the lock", []edit{
 			{"acquireScript", "'HSET', key, token, owner", "'HSET', key, token, owner, 'owner', owner"},
@@ -662,6 +708,15 @@ var mistakes = map[string][]mistake{
 		{"timestamp as token", "Every holder gets a positive fence", []edit{
 			{"Acquire", "Fence: fence", "Fence: time.Now().UnixNano()"},
 		}},
+		{"SET's reply compared with 'OK'", "Acquire creates a key that expires after ttl", []edit{
+			{"acquireScript", "'PX', ttl)", "'PX', ttl) == 'OK'"},
+		}},
+		{"wrong value in the lock's key", "Every holder gets a positive fence", []edit{
+			{"acquireScript", "'SET', key, token", "'SET', key, counter"},
+		}},
+		{"fence not returned", "Every holder gets a positive fence", []edit{
+			{"Acquire", "Fence: fence, ", ""},
+		}},
 		{"counter expires", "Every holder gets a positive fence", []edit{
 			{"acquireScript", "ARGV[2]", "ARGV[2]; redis.call('PEXPIRE', counter, 60000)"},
 		}},
@@ -685,6 +740,25 @@ var mistakes = map[string][]mistake{
 		}},
 		{"tokens compared as strings", "Write rejects a fence lower than an earlier Write's", []edit{
 			{"writeScript", "tonumber(fence) < tonumber(highest)", "fence < tostring(highest)"},
+		}},
+		{"Write returns HSET's reply", "The current holder can read and write repeatedly", []edit{
+			{"writeScript", "return 1", ""},
+			{"writeScript", "redis.call('HSET'", "return redis.call('HSET'"},
+		}},
+		{"String instead of Text", "The current holder can read and write repeatedly", []edit{
+			{"Read", ".Text()", ".String(), nil"},
+		}},
+		{"missing value returned as false", "The current holder can read and write repeatedly", []edit{
+			{"readScript", "'value') or ''", "'value')"},
+		}},
+		{"HGETALL read as a map", "Write rejects a fence lower than an earlier Write's", []edit{
+			{"writeScript", "'HGET', key, 'fence')", "'HGETALL', key).fence"},
+		}},
+		{"value stored before the check", "Write rejects a fence lower than an earlier Write's", []edit{
+			{"writeScript", "if tonumber", "redis.call('HSET', key, 'value', value) if tonumber"},
+		}},
+		{"fence stored before the check", "Write rejects a fence lower than an earlier Write's", []edit{
+			{"writeScript", "if tonumber", "redis.call('HSET', key, 'fence', fence) if tonumber"},
 		}},
 		{"only writes are fenced", "Write rejects a fence lower than an earlier Read's", []edit{
 			{"readScript", "tonumber(fence) > tonumber(highest)", "false"},

@@ -85,6 +85,7 @@ func (l lock) computesDeadline(tr *trial) {
 			margin, ttl/100)
 	}
 	if margin > ttl/2 {
+		tr.suspect("The margin is too large, or ttl is added in the wrong unit or not at all.")
 		tr.fail("The deadline leaves the holder less than half of the TTL.")
 	}
 }
@@ -120,13 +121,13 @@ func (tr *trial) expectUnchanged(value string) {
 }
 
 func (l lock) resetsTTL(tr *trial) {
-	tr.suspect("The script does not set the TTL, or Renew misreads its reply. Pass " +
-		"ttl.Milliseconds() to PEXPIRE.")
+	tr.suspect("Renew does not find its token in the key, or misreads a reply.")
 	h := l.mustAcquire(tr, tr.a)
 	value := tr.node.Value(key)
 	tr.sleep(ttl / 2)
 	h.ttl = 40500 * time.Millisecond
 	l.renew(tr, h).expect(true, "A holds the lock")
+	tr.suspect("Renew does not set the TTL, or rewrites the key. Pass ttl.Milliseconds() to PEXPIRE.")
 	tr.expectTTL(tr.node, h.ttl)
 	tr.expectUnchanged(value)
 }
@@ -148,6 +149,7 @@ func (l lock) renewRespectsHolder(tr *trial) {
 	value := tr.node.Value(key)
 	tr.sleep(ttl / 2)
 	l.renew(tr, old).expect(false, "B holds the lock")
+	tr.suspect("Renew changes the key before it checks the token.")
 	tr.expectUnchanged(value)
 	tr.expectTTL(tr.node, ttl/2)
 }

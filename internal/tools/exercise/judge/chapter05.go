@@ -60,15 +60,17 @@ func (l lock) reentryRequirements() []requirement {
 }
 
 func (l lock) reenters(tr *trial) {
-	tr.suspect("Acquire compares tokens instead of owners, or refuses whenever the key exists.")
+	tr.suspect("Acquire compares tokens instead of owners, refuses whenever the key exists, " +
+		"or misreads a reply.")
 	l.mustAcquire(tr, tr.a)
 	l.acquire(tr, tr.a.newHold()).expect(true, "the same owner holds the lock")
 	l.acquire(tr, tr.b.newHold()).expect(false, "another owner holds the lock")
 }
 
 func (l lock) freesAfterLastRelease(tr *trial) {
-	tr.suspect("Release deletes the whole key, or sets its TTL. It must remove only its own " +
-		"hold.")
+	const holdMissing = "A nested Acquire does not add its hold beside the others. Or Release " +
+		"removes more than its own hold, or misreads a reply."
+	tr.suspect(holdMissing)
 	first := l.mustAcquire(tr, tr.a)
 	second := l.mustAcquire(tr, tr.a)
 	third := l.mustAcquire(tr, tr.a)
@@ -76,7 +78,9 @@ func (l lock) freesAfterLastRelease(tr *trial) {
 	for _, h := range []*hold{first, third} {
 		l.release(tr, h).expect(true, "this hold had not been released yet")
 		l.acquire(tr, tr.b.newHold()).expect(false, "A has another hold")
+		tr.suspect("Release changes the TTL, which the other holds rely on.")
 		tr.expectTTL(tr.node, ttl/2)
+		tr.suspect(holdMissing)
 	}
 	l.release(tr, second).expect(true, "this hold had not been released yet")
 	tr.suspect("Something is left in the key: the owner, or a hold from a failed attempt.")

@@ -274,6 +274,7 @@ func (l lock) computesQuorumDeadline(tr *trial) {
 			validity, limit)
 	}
 	if validity < ttl/2 {
+		tr.suspect("The margin is too large, or ttl is added in the wrong unit or not at all.")
 		tr.fail("The deadline leaves the holder less than half of the TTL.")
 	}
 }

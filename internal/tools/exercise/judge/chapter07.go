@@ -83,10 +83,11 @@ func (tr *trial) expectFenceOrder(earlier, later *hold) {
 }
 
 func (l lock) fenceIncreases(tr *trial) {
-	tr.suspect("The fence comes from a clock, or from a counter that has a TTL or is stored in " +
-		"the lock's key. INCR a second key.")
+	tr.suspect("Acquire stores another value than the token in the lock's key.")
 	first := l.mustAcquire(tr, tr.a)
 	tr.expectHolder(tr.node, first)
+	tr.suspect("Acquire does not return the counter's new value, or uses a clock. INCR a second " +
+		"key, which all holders share.")
 	if first.fence <= 0 {
 		tr.fail("The first fence is %d; want a positive number.", first.fence)
 	}
@@ -94,7 +95,8 @@ func (l lock) fenceIncreases(tr *trial) {
 	second := l.mustAcquire(tr, tr.b)
 	tr.expectFenceOrder(first, second)
 
-	tr.sleep(1000 * time.Hour) // A counter with a TTL would expire.
+	tr.suspect("The counter has a TTL, or does not grow with every holder.")
+	tr.sleep(1000 * time.Hour)
 	tr.expectFenceOrder(second, l.mustAcquire(tr, tr.a))
 }
 

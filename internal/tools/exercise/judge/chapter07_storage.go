@@ -64,14 +64,18 @@ func (s storage) expectValue(tr *trial, want string) {
 }
 
 func (s storage) storesValues(tr *trial) {
-	tr.suspect("Write rejects a fence equal to the highest, names share one fence, or Read and " +
-		"Write use different keys.")
+	tr.suspect("Read does not return \"\" for a missing value, or calls String(), which describes " +
+		"the whole command. Text() returns a script's reply.")
 	s.expectValue(tr, "")
 	const last = "a:1, b|2" // exposes a value that shares a string with its fence
 	for _, value := range []string{"first", last} {
+		tr.suspect("Write rejects a fence equal to the highest, or stores the value but does not " +
+			"return true.")
 		s.mustWrite(tr, tr.b, value, currentFence)
+		tr.suspect("Write and Read disagree on where the value is, or one of them drops or changes it.")
 		s.expectValue(tr, value)
 	}
+	tr.suspect("Names share one key, or Write returns false for a name that has no fence yet.")
 	tr.start(tr.a, "Write to another name", func() (bool, error) {
 		return s.writeFunc(tr.ctx, tr.a.rdb, "price", "other", 1)
 	}).expect(true, "each name has its own highest fence")
@@ -79,18 +83,20 @@ func (s storage) storesValues(tr *trial) {
 }
 
 func (s storage) rejectsAfterWrite(tr *trial) {
-	tr.suspect("Write does not store its fence, or compares strings, where \"9\" is greater than " +
-		"\"10\". Use tonumber.")
+	tr.suspect("Write's comparison is reversed. Or it compares strings, where \"9\" is greater " +
+		"than \"10\". Use tonumber on both fences.")
 	s.mustWrite(tr, tr.a, "old", staleFence)
 	s.mustWrite(tr, tr.b, "new", currentFence)
+	tr.suspect("Write does not store its fence, misreads the stored one, or always returns true.")
 	for range 2 { // The first rejection must not lower the highest fence.
 		s.write(tr, tr.a, "stale", staleFence).expect(false, "B has written with a higher fence")
+		tr.suspect("Write stores something before it checks the fence.")
 	}
 	s.expectValue(tr, "new")
 }
 
 func (s storage) rejectsAfterRead(tr *trial) {
-	tr.suspect("Read does not store its fence, or compares it as a string.")
+	tr.suspect("Read does not store its fence where Write looks for it, or compares it as a string.")
 	s.mustWrite(tr, tr.a, "old", staleFence)
 	s.expectValue(tr, "old")
 	s.write(tr, tr.a, "stale", staleFence).expect(false, "B has read with a higher fence")

@@ -120,8 +120,8 @@ func (l lock) storesToken(tr *trial) {
 func (l lock) respectsHolder(tr *trial) {
 	tr.suspect("Acquire does not check whether the key exists, or misreads the reply.")
 	if l.reentrant {
-		tr.suspect("Acquire does not compare the owners, compares only a part of them, or " +
-			"misreads the reply.")
+		tr.suspect("Acquire misreads a reply, does not compare the owners, or compares only a " +
+			"part of them.")
 	}
 	l.mustAcquire(tr, tr.a)
 	tr.suspectLuaCondition()
@@ -179,10 +179,11 @@ func (l lock) survivesCrash(tr *trial) {
 }
 
 func (l lock) releases(tr *trial) {
-	tr.suspect("Release deletes another key or nothing, leaves part of the key behind, or " +
-		"misreads the reply.")
+	tr.suspect("Acquire and Release disagree on where the token is. Or Release deletes another " +
+		"key, or misreads a reply.")
 	h := l.mustAcquire(tr, tr.a)
 	l.release(tr, h).expect(true, "A holds the lock")
+	tr.suspect("Release deletes another key or nothing, or leaves part of the key behind.")
 	l.acquire(tr, tr.b.newHold()).expect(true, "A has released the lock")
 }
 
