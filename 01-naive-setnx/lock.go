@@ -15,6 +15,7 @@ import (
 )
 
 // ErrBusy means that the lock was not acquired, because it was held when Redis last replied.
+// It may be wrapped, so match it with errors.Is.
 var ErrBusy = errors.New("lock busy")
 
 // Acquire makes one attempt to acquire the lock. A busy lock is not an error.
