@@ -12,9 +12,6 @@ import (
 	"github.com/alicebob/miniredis/v2/server"
 )
 
-// ReturnsNil ends the trace of a script that returns nil or false. Both cause the same reply.
-const ReturnsNil = "returns nil or false"
-
 const maxTracedCommands = 12
 
 // traceScript records the commands of the script in r. Call finish with the script's reply.
@@ -89,7 +86,7 @@ func scriptResult(reply string) string {
 	case reply == proto.Inline("QUEUED"):
 		return "is queued in a transaction, where it is not traced"
 	case reply == proto.Nil, reply == proto.NilResp3:
-		return ReturnsNil
+		return "returns nil or false" // Redis sends the same reply for both.
 	case strings.HasPrefix(reply, "-"):
 		return "fails: " + formatReply(reply)
 	}

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-
-	"example.com/redislock/internal/sim"
 )
 
 // call is a call into the solution. It has its own goroutine, because a fault may suspend it.
@@ -61,12 +59,9 @@ const callTimeout = 10 * time.Second
 func (c *call) result() bool {
 	c.within(callTimeout)
 	if errors.Is(c.err, redis.Nil) {
-		c.trial.suspect("That is how go-redis reports a nil reply, such as a missing key or a " +
-			"refused SET NX. It is not a failure.")
-		if trace := c.script.Load(); trace != nil && strings.HasSuffix(*trace, sim.ReturnsNil) {
-			c.trial.suspect("The script takes the wrong branch, or lacks a return. If it is meant " +
-				"to return nil or false, then redis.Nil is not a failure.")
-		}
+		c.trial.suspect("That is how go-redis reports a missing key, a refused SET NX, or a script " +
+			"that returns nil or false. If you expect that reply, it is not a failure: handle it in " +
+			"Go. If you do not, a script takes the wrong branch or returns the wrong value.")
 		c.trial.fail("%s returned redis.Nil as an error.", c.name)
 	}
 	if errors.As(c.err, new(redis.Error)) && !strings.Contains(c.err.Error(), outageReply) {

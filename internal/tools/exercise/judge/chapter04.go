@@ -121,13 +121,13 @@ func (tr *trial) expectUnchanged(value string) {
 }
 
 func (l lock) resetsTTL(tr *trial) {
-	tr.suspect("Renew does not find its token in the key, or misreads a reply.")
+	tr.suspect("Renew does not find its token, does not set the TTL, or misreads a reply.")
 	h := l.mustAcquire(tr, tr.a)
 	value := tr.node.Value(key)
 	tr.sleep(ttl / 2)
 	h.ttl = 40500 * time.Millisecond
 	l.renew(tr, h).expect(true, "A holds the lock")
-	tr.suspect("Renew does not set the TTL, or rewrites the key. Pass ttl.Milliseconds() to PEXPIRE.")
+	tr.suspect("Renew rewrites the key, or does not run PEXPIRE with ttl.Milliseconds().")
 	tr.expectTTL(tr.node, h.ttl)
 	tr.expectUnchanged(value)
 }

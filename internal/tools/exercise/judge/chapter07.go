@@ -86,8 +86,8 @@ func (l lock) fenceIncreases(tr *trial) {
 	tr.suspect("Acquire stores another value than the token in the lock's key.")
 	first := l.mustAcquire(tr, tr.a)
 	tr.expectHolder(tr.node, first)
-	tr.suspect("Acquire does not return the counter's new value, or uses a clock. INCR a second " +
-		"key, which all holders share.")
+	tr.suspect("Acquire does not return the counter's new value, resets the counter, or uses a " +
+		"clock. INCR a second key, which all holders share.")
 	if first.fence <= 0 {
 		tr.fail("The first fence is %d; want a positive number.", first.fence)
 	}

@@ -72,7 +72,7 @@ func (s storage) storesValues(tr *trial) {
 		tr.suspect("Write rejects a fence equal to the highest, or stores the value but does not " +
 			"return true.")
 		s.mustWrite(tr, tr.b, value, currentFence)
-		tr.suspect("Write and Read disagree on where the value is, or one of them drops or changes it.")
+		tr.suspect("Write and Read disagree on where the value is, or one of them alters it.")
 		s.expectValue(tr, value)
 	}
 	tr.suspect("Names share one key, or Write returns false for a name that has no fence yet.")
@@ -83,11 +83,12 @@ func (s storage) storesValues(tr *trial) {
 }
 
 func (s storage) rejectsAfterWrite(tr *trial) {
-	tr.suspect("Write's comparison is reversed. Or it compares strings, where \"9\" is greater " +
-		"than \"10\". Use tonumber on both fences.")
+	tr.suspect("Write compares the fences with the wrong operator, or as strings, where \"9\" is " +
+		"greater than \"10\". Use tonumber.")
 	s.mustWrite(tr, tr.a, "old", staleFence)
 	s.mustWrite(tr, tr.b, "new", currentFence)
-	tr.suspect("Write does not store its fence, misreads the stored one, or always returns true.")
+	tr.suspect("Write does not store its fence, misreads the stored one, or reports a " +
+		"rejection as true.")
 	for range 2 { // The first rejection must not lower the highest fence.
 		s.write(tr, tr.a, "stale", staleFence).expect(false, "B has written with a higher fence")
 		tr.suspect("Write stores something before it checks the fence.")
@@ -96,7 +97,7 @@ func (s storage) rejectsAfterWrite(tr *trial) {
 }
 
 func (s storage) rejectsAfterRead(tr *trial) {
-	tr.suspect("Read does not store its fence where Write looks for it, or compares it as a string.")
+	tr.suspect("Read does not store its fence where Write looks, or compares it as a string.")
 	s.mustWrite(tr, tr.a, "old", staleFence)
 	s.expectValue(tr, "old")
 	s.write(tr, tr.a, "stale", staleFence).expect(false, "B has read with a higher fence")

@@ -121,7 +121,7 @@ func (l lock) respectsHolder(tr *trial) {
 	tr.suspect("Acquire does not check whether the key exists, or misreads the reply.")
 	if l.reentrant {
 		tr.suspect("Acquire misreads a reply, does not compare the owners, or compares only a " +
-			"part of them.")
+			"part of them. A Lua list starts at index 1.")
 	}
 	l.mustAcquire(tr, tr.a)
 	tr.suspectLuaCondition()
@@ -179,8 +179,8 @@ func (l lock) survivesCrash(tr *trial) {
 }
 
 func (l lock) releases(tr *trial) {
-	tr.suspect("Acquire and Release disagree on where the token is. Or Release deletes another " +
-		"key, or misreads a reply.")
+	tr.suspect("Acquire stores the token in the wrong place. Or Release uses the wrong key or " +
+		"argument, or misreads a reply.")
 	h := l.mustAcquire(tr, tr.a)
 	l.release(tr, h).expect(true, "A holds the lock")
 	tr.suspect("Release deletes another key or nothing, or leaves part of the key behind.")

@@ -83,11 +83,11 @@ func (tr *trial) recoverLeak() {
 // symptom, tell them apart with another check, or else list them all.
 func (tr *trial) suspect(cause string) { tr.cause = cause }
 
-// suspectLuaCondition adds Lua's traps to the cause, if the solution has run a script.
+// suspectLuaCondition adds Lua's two traps to the cause, if the solution has run a script.
 func (tr *trial) suspectLuaCondition() {
 	if tr.a.ranScript.Load() {
-		tr.cause += " In Lua, the first item of a list is [1], 0 is true, and a nil reply is " +
-			"false, not nil."
+		tr.cause += " Check the script's conditions: in Lua, a nil reply is false, not nil, " +
+			"and 0 is true."
 	}
 }
 
