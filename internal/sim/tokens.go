@@ -43,6 +43,18 @@ func (t *tokenLabels) replace(client, text string) string {
 	})
 }
 
+// bracket is replace for a trace. It writes "<A's token 2>", so that the 2 is not read as an
+// argument, and also finds a known token that a script has joined to another string.
+func (t *tokenLabels) bracket(client, text string) string {
+	text = tokenPattern.ReplaceAllStringFunc(text, func(token string) string {
+		return "<" + t.replace(client, token) + ">"
+	})
+	for token, label := range t.labels {
+		text = strings.ReplaceAll(text, token, "<"+label+">")
+	}
+	return text
+}
+
 func (t *tokenLabels) add(client, token string) {
 	t.counts[client]++
 	t.owners[token] = client

@@ -37,7 +37,7 @@ func (n *Node) traceScript(r *request) (finish func(reply string)) {
 		srv.Dispatch(recorder, command)
 		recorder.Flush()
 		peer.WriteRaw(reply.String())
-		lines = append(lines, commandLine(command)+" → "+luaValue(reply.String()))
+		lines = append(lines, commandLine(command, reply.String()))
 		return true
 	})
 	return func(reply string) {
@@ -46,10 +46,7 @@ func (n *Node) traceScript(r *request) (finish func(reply string)) {
 			lines = append(lines, fmt.Sprintf("… and %d more", commands-maxTracedCommands))
 		}
 		trace := strings.Join(append(lines, scriptResult(reply)), "\n")
-		label := func(token string) string {
-			return "<" + n.world.tokens.replace(r.client.name, token) + ">"
-		}
-		r.client.OnScript(tokenPattern.ReplaceAllStringFunc(trace, label))
+		r.client.OnScript(n.world.tokens.bracket(r.client.name, trace))
 	}
 }
 
@@ -69,8 +66,8 @@ func scriptArguments(eval []string) []string {
 	}
 }
 
-// commandLine quotes only the arguments that would be unclear without quotes.
-func commandLine(command []string) string {
+// commandLine formats a command and its reply. It quotes only the arguments that need it.
+func commandLine(command []string, reply string) string {
 	var words []string
 	for _, arg := range command {
 		if quoted := strconv.Quote(arg); arg == "" || strings.ContainsAny(quoted, ` \`) {
@@ -78,13 +75,17 @@ func commandLine(command []string) string {
 		}
 		words = append(words, arg)
 	}
+	words = append(words, "→", luaValue(reply))
+	if strings.HasPrefix(reply, "*") && reply != proto.NilList {
+		words = append(words, "(a list)") // HGETALL's reply is easily mistaken for a map.
+	}
 	return strings.Join(words, " ")
 }
 
 func scriptResult(reply string) string {
 	switch {
 	case reply == proto.Inline("QUEUED"):
-		return "is queued in a transaction, where it is not traced"
+		return "(not traced, because it is in a transaction)"
 	case reply == proto.Nil, reply == proto.NilResp3:
 		return "returns nil or false" // Redis sends the same reply for both.
 	case strings.HasPrefix(reply, "-"):

@@ -35,8 +35,9 @@ func traceBody(t *testing.T, script string) []string {
 
 func TestTraceNamesTokens(t *testing.T) {
 	script := redis.NewScript(`
-		redis.call('set', KEYS[1], 'by:' .. ARGV[1], 'NX', 'PX', ARGV[2])
-		return redis.call('GET', KEYS[1])`)
+		redis.call('set', KEYS[1], 'by_' .. ARGV[1], 'NX', 'PX', ARGV[2])
+		redis.call('GET', KEYS[1])
+		return ARGV[1]`)
 	lines := lastTrace(t, func(rdb redis.UniversalClient) {
 		script.Run(ctx, rdb, []string{"k"}, rand.Text(), 2500) // falls back to EVAL
 		script.Run(ctx, rdb, []string{"k"}, rand.Text(), 2500) // EVALSHA
@@ -45,9 +46,9 @@ func TestTraceNamesTokens(t *testing.T) {
 	assert.Equal(t, []string{
 		`KEYS = {"k"}`,
 		`ARGV = {"<A's token 2>", "2500"}`,
-		`SET k by:<A's token 2> NX PX 2500 → false`,
-		`GET k → "by:<A's token>"`,
-		`returns "by:<A's token>"`,
+		`SET k by_<A's token 2> NX PX 2500 → false`,
+		`GET k → "by_<A's token>"`,
+		`returns "<A's token 2>"`,
 	}, lines)
 }
 
@@ -104,7 +105,7 @@ func TestTraceOfScriptInTransaction(t *testing.T) {
 		assert.NoError(t, err)
 	})
 	assert.Equal(t, []string{
-		`KEYS = {"k"}`, "ARGV = {}", "is queued in a transaction, where it is not traced",
+		`KEYS = {"k"}`, "ARGV = {}", "(not traced, because it is in a transaction)",
 	}, lines)
 }
 
@@ -119,7 +120,9 @@ local function describe(v)
 	for i, item in ipairs(v) do items[i] = describe(item) end
 	return '{' .. table.concat(items, ', ') .. '}'
 end
-return describe(redis.pcall(unpack(ARGV)))`
+local reply = redis.pcall(unpack(ARGV))
+local isList = type(reply) == 'table' and not reply.ok and not reply.err
+return describe(reply) .. (isList and ' (a list)' or '')`
 
 func TestTraceShowsRepliesAsLuaSeesThemInRedis(t *testing.T) {
 	commands := []string{

@@ -138,9 +138,13 @@ var traces = map[string]string{
 	"Write returns HSET's reply":     `HSET guard:stock fence 10 value "a:1, b|2" → 0 returns 0`,
 	"String instead of Text":         `returns ""`,
 	"owner and token swapped":        "HSET lock:order <A's owner> <A's token> → 1",
-	"HGETALL read as a map":          `HGETALL guard:stock → {"fence", "10", "value", "new"}`,
+	"HGETALL read as a map":          `HGETALL guard:stock → {"fence", "10", "value", "new"} (a list)`,
 	"SET's reply compared with 'OK'": `NX PX 2500 → {ok = "OK"} GET`,
-	"list indexed from 0":            `HVALS lock:order → {"<A's owner>"} HSET`,
+	"list indexed from 0":            `HVALS lock:order → {"<A's owner>"} (a list) HSET`,
+	"script does not delete":         "an earlier call, A's Release:",
+	"only writes are fenced":         "an earlier call, B's Read(10):",
+	"every read stores its token":    "HSET guard:stock fence 9 → 0",
+	"value stored before the check":  "HSET guard:stock value stale → 0",
 }
 
 var mistakes = map[string][]mistake{

@@ -12,11 +12,10 @@ import (
 
 // call is a call into the solution. It has its own goroutine, because a fault may suspend it.
 type call struct {
-	trial    *trial
-	name     string                 // "A's Acquire"
-	previous *call                  // by either client
-	script   atomic.Pointer[string] // the trace of its last script
-	done     chan struct{}
+	trial  *trial
+	name   string                 // "A's Acquire"
+	script atomic.Pointer[string] // the trace of its last script
+	done   chan struct{}
 
 	// Valid once done is closed.
 	ok  bool
@@ -27,8 +26,6 @@ type call struct {
 // the reader gets its stack trace.
 func (tr *trial) start(caller *client, name string, fn func() (bool, error)) *call {
 	c := &call{trial: tr, name: caller.Name() + "'s " + name, done: make(chan struct{})}
-	c.previous = tr.lastStarted
-	tr.lastStarted = c
 	caller.running.Store(c)
 	caller.note("calls " + name)
 	go func() {
@@ -42,7 +39,7 @@ func (tr *trial) start(caller *client, name string, fn func() (bool, error)) *ca
 
 // within fails the trial unless the call returns within timeout.
 func (c *call) within(timeout time.Duration) *call {
-	c.trial.lastChecked = c
+	c.trial.lastCall = c
 	select {
 	case <-c.done:
 		synctest.Wait()

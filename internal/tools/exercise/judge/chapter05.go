@@ -77,6 +77,7 @@ func (l lock) freesAfterLastRelease(tr *trial) {
 	tr.sleep(ttl / 2)
 	for _, h := range []*hold{first, third} {
 		l.release(tr, h).expect(true, "this hold had not been released yet")
+		tr.suspectLastCall()
 		l.acquire(tr, tr.b.newHold()).expect(false, "A has another hold")
 		tr.suspect("Release changes the TTL, which the other holds rely on.")
 		tr.expectTTL(tr.node, ttl/2)

@@ -73,6 +73,7 @@ func (s storage) storesValues(tr *trial) {
 			"return true.")
 		s.mustWrite(tr, tr.b, value, currentFence)
 		tr.suspect("Write and Read disagree on where the value is, or one of them alters it.")
+		tr.suspectLastCall()
 		s.expectValue(tr, value)
 	}
 	tr.suspect("Names share one key, or Write returns false for a name that has no fence yet.")
@@ -92,6 +93,7 @@ func (s storage) rejectsAfterWrite(tr *trial) {
 	for range 2 { // The first rejection must not lower the highest fence.
 		s.write(tr, tr.a, "stale", staleFence).expect(false, "B has written with a higher fence")
 		tr.suspect("Write stores something before it checks the fence.")
+		tr.suspectLastCall()
 	}
 	s.expectValue(tr, "new")
 }
@@ -100,6 +102,7 @@ func (s storage) rejectsAfterRead(tr *trial) {
 	tr.suspect("Read does not store its fence where Write looks, or compares it as a string.")
 	s.mustWrite(tr, tr.a, "old", staleFence)
 	s.expectValue(tr, "old")
+	tr.suspectLastCall()
 	s.write(tr, tr.a, "stale", staleFence).expect(false, "B has read with a higher fence")
 }
 
@@ -114,6 +117,7 @@ func (s storage) keepsHighestFence(tr *trial) {
 	s.expectValue(tr, "")
 	tr.a.Resume()
 	paused.within(callTimeout) // Refusing a stale read with an error is also correct.
+	tr.suspectLastCall()
 	s.write(tr, tr.a, "stale", staleFence).expect(false, "B has read with a higher fence")
 }
 

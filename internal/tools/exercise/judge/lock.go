@@ -182,8 +182,10 @@ func (l lock) releases(tr *trial) {
 	tr.suspect("Acquire stores the token in the wrong place. Or Release uses the wrong key or " +
 		"argument, or misreads a reply.")
 	h := l.mustAcquire(tr, tr.a)
+	tr.suspectLastCall()
 	l.release(tr, h).expect(true, "A holds the lock")
 	tr.suspect("Release deletes another key or nothing, or leaves part of the key behind.")
+	tr.suspectLastCall()
 	l.acquire(tr, tr.b.newHold()).expect(true, "A has released the lock")
 }
 

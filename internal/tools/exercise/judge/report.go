@@ -16,14 +16,14 @@ func progress(n, total int, statement string) string {
 	return strings.TrimSuffix(entry, room+"\n") + " ... "
 }
 
-// describe returns the timeline so far, the last script and the problem. It repeats the
+// describe returns the timeline so far, the scripts and the problem. It repeats the
 // requirement, which a long timeline pushes off the screen.
 func (tr *trial) describe(problem string) string {
 	if tr.a.flooded() || tr.b.flooded() {
 		tr.suspect("A loop does not wait between its commands, or waits only milliseconds.")
 		return tr.explain(fmt.Sprintf("Your code sent over %d commands.", maxRequests))
 	}
-	return tr.timeline() + tr.lastScript() + tr.explain(problem)
+	return tr.timeline() + tr.scripts() + tr.explain(problem)
 }
 
 func (tr *trial) explain(problem string) string {

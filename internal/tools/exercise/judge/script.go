@@ -15,18 +15,23 @@ func (c *client) keepScript(trace string) {
 	}
 }
 
-// lastScript shows the last script of the failing call. If there is none, the call may have failed
-// on what the previous one stored, unless another client's call ran during a pause.
-func (tr *trial) lastScript() string {
-	c := tr.lastChecked
-	if c == nil || tr.hideScripts {
+// suspectLastCall adds the script of the call that was just checked to the report. Use it where a
+// mistake in that script makes only a later call fail.
+func (tr *trial) suspectLastCall() { tr.suspectedCall = tr.lastCall }
+
+// scripts shows the last script of the suspected call, and then that of the failing call.
+func (tr *trial) scripts() string {
+	if tr.lastCall == nil || tr.hideScripts {
 		return ""
 	}
-	heading := "The last script in "
-	if c.script.Load() == nil && c == tr.lastStarted && c.previous != nil {
-		heading += "the previous call, "
-		c = c.previous
+	var earlier string
+	if tr.suspectedCall != nil {
+		earlier = tr.lastScript("The last script in an earlier call, ", tr.suspectedCall)
 	}
+	return earlier + tr.lastScript("The last script in ", tr.lastCall)
+}
+
+func (tr *trial) lastScript(heading string, c *call) string {
 	trace := c.script.Load()
 	if trace == nil {
 		return ""

@@ -52,7 +52,7 @@ The last script in A's Acquire:
   ARGV = {"<A's token 2>", "<A's owner>"}
   RPUSH lock:order <A's token 2> <A's owner> → 6
   LRANGE lock:order 0 -1 → {"<A's token>", "<A's owner>", "<B's token>", "<B's
-    owner>", "<A's token 2>", "<A's owner>"}
+    owner>", "<A's token 2>", "<A's owner>"} (a list)
   returns 6
 
 Requirement:`)
@@ -73,13 +73,20 @@ func TestReportSaysWhichCallRanTheScript(t *testing.T) {
 		{"no script at all", func(tr *trial) {
 			scripted().mustAcquire(tr, tr.a)
 		}, ""},
-		{"only the previous call ran one", func(tr *trial) {
-			l.release(tr, l.mustAcquire(tr, tr.a)).result()
-		}, "The last script in the previous call, A's Acquire:"},
-		{"the previous call has the same name", func(tr *trial) {
+		{"only an earlier call of the same name ran one", func(tr *trial) {
 			l.mustAcquire(tr, tr.a)
 			scripted().mustAcquire(tr, tr.a)
-		}, "The last script in the previous call, A's Acquire:"},
+		}, ""},
+		{"only the suspected call ran one", func(tr *trial) {
+			h := l.mustAcquire(tr, tr.a)
+			tr.suspectLastCall()
+			l.release(tr, h).result()
+		}, "The last script in an earlier call, A's Acquire:"},
+		{"both calls ran one", func(tr *trial) {
+			l.mustAcquire(tr, tr.a)
+			tr.suspectLastCall()
+			l.mustAcquire(tr, tr.b)
+		}, "The last script in an earlier call, A's Acquire: The last script in B's Acquire:"},
 		{"a paused call ran one", func(tr *trial) {
 			tr.a.PauseAfter(anyCommand)
 			overtake(tr, l.acquire(tr, tr.a.newHold()))
@@ -97,7 +104,8 @@ func TestReportSaysWhichCallRanTheScript(t *testing.T) {
 	}
 	heading := regexp.MustCompile(`The last script.*`)
 	for _, tt := range tests {
-		assert.Equal(t, tt.want, heading.FindString(reportAfter(t, tt.steps)), tt.name)
+		headings := heading.FindAllString(reportAfter(t, tt.steps), -1)
+		assert.Equal(t, tt.want, strings.Join(headings, " "), tt.name)
 	}
 }
 

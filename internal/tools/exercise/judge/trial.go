@@ -29,8 +29,9 @@ type trial struct {
 	statement string // the requirement
 	cause     string // the likely cause of a violation at this point of the scenario
 
-	lastStarted, lastChecked *call
-	hideScripts              bool // the scenario tests Go code, so a script's trace would mislead
+	lastCall      *call // the one that the scenario last waited for
+	suspectedCall *call // see suspectLastCall
+	hideScripts   bool  // a violation would be in Go code, so a script's trace would mislead
 
 	faultPosition int // which command the fault hits, counted from 1
 	faultFired    atomic.Bool
