@@ -109,6 +109,20 @@ func TestTraceOfScriptInTransaction(t *testing.T) {
 	}, lines)
 }
 
+func TestTraceLeavesOtherConnectionsAlone(t *testing.T) {
+	Run(t, func(w *World) {
+		node := w.AddNode("Redis")
+		a := w.AddClient("A", node)
+		a.OnScript = func(string) {}
+		require.NoError(w, a.Redis().Eval(ctx, "return 1", nil).Err())
+
+		tx := w.AddClient("B", node).Redis().TxPipeline() // needs its connection's state
+		tx.Incr(ctx, "k")
+		_, err := tx.Exec(ctx)
+		require.NoError(w, err)
+	})
+}
+
 // describeReply runs the command in ARGV, and lets Lua itself describe the reply.
 const describeReply = `
 local function describe(v)
