@@ -56,9 +56,9 @@ const callTimeout = 10 * time.Second
 func (c *call) result() bool {
 	c.within(callTimeout)
 	if errors.Is(c.err, redis.Nil) {
-		c.trial.suspect("That is how go-redis reports a missing key, a refused SET NX, or a script " +
-			"that returns nil or false. If you expect that reply, it is not a failure: handle it in " +
-			"Go. If you do not, a script takes the wrong branch or returns the wrong value.")
+		c.trial.suspect("redis.Nil means a missing key, a refused SET NX, or a script that returns " +
+			"nil or false. Either a script takes the wrong branch or returns the wrong value, or " +
+			"the Go code must expect this reply, which is not a failure.")
 		c.trial.fail("%s returned redis.Nil as an error.", c.name)
 	}
 	if errors.As(c.err, new(redis.Error)) && !strings.Contains(c.err.Error(), outageReply) {
