@@ -27,9 +27,10 @@ const (
 // Client is a simulated process. It has a go-redis client for each node that it uses, and runs the
 // scenario's tasks one after another.
 type Client struct {
-	// OnScript, if set, receives a trace of each script that the client sends: its arguments,
-	// commands and result. It is called with the world's mutex held.
-	OnScript func(trace string)
+	// OnScript, if set, receives a trace whenever a node processes one of the client's scripts.
+	// There is none for a request that never arrives, or that [Node.FailCommands] rejects.
+	// OnScript is called with the world's mutex held.
+	OnScript func(Trace)
 
 	world    *World
 	name     string

@@ -10,7 +10,15 @@ import (
 
 	"github.com/alicebob/miniredis/v2/proto"
 	"github.com/alicebob/miniredis/v2/server"
+	"github.com/redis/go-redis/v9"
 )
+
+// Trace describes one request to run a script.
+type Trace struct {
+	Hash      string // identifies the script, whether it was sent with EVAL or EVALSHA
+	Text      string // its arguments, commands and result
+	CacheMiss bool   // the reply was NOSCRIPT, so the script did not run
+}
 
 const maxTracedCommands = 12
 
@@ -45,9 +53,23 @@ func (n *Node) traceScript(r *request) (finish func(reply string)) {
 		if commands > maxTracedCommands {
 			lines = append(lines, fmt.Sprintf("… and %d more", commands-maxTracedCommands))
 		}
-		trace := strings.Join(append(lines, scriptResult(reply)), "\n")
-		r.client.OnScript(n.world.tokens.bracket(r.client.name, trace))
+		lines = append(lines, scriptResult(reply))
+		r.client.OnScript(Trace{
+			Hash:      scriptHash(r.args),
+			Text:      n.world.tokens.bracket(r.client.name, strings.Join(lines, "\n")),
+			CacheMiss: strings.HasPrefix(reply, "-NOSCRIPT"),
+		})
 	}
+}
+
+func scriptHash(eval []string) string {
+	if len(eval) < 2 {
+		return ""
+	}
+	if strings.HasPrefix(strings.ToUpper(eval[0]), "EVALSHA") {
+		return eval[1]
+	}
+	return redis.NewScript(eval[1]).Hash()
 }
 
 // scriptArguments returns the lines for KEYS and ARGV, or none if the EVAL is malformed.

@@ -18,7 +18,7 @@ func lastTrace(t *testing.T, send func(redis.UniversalClient)) []string {
 	var last string
 	traced := Run(t, func(w *World) {
 		a := w.AddClient("A", w.AddNode("Redis"))
-		a.OnScript = func(trace string) { last = trace }
+		a.OnScript = func(trace Trace) { last = trace.Text }
 		send(a.Redis())
 	})
 	untraced := Run(t, func(w *World) { send(w.AddClient("A", w.AddNode("Redis")).Redis()) })
@@ -113,7 +113,7 @@ func TestTraceLeavesOtherConnectionsAlone(t *testing.T) {
 	Run(t, func(w *World) {
 		node := w.AddNode("Redis")
 		a := w.AddClient("A", node)
-		a.OnScript = func(string) {}
+		a.OnScript = func(Trace) {}
 		require.NoError(w, a.Redis().Eval(ctx, "return 1", nil).Err())
 
 		tx := w.AddClient("B", node).Redis().TxPipeline() // needs its connection's state
@@ -157,7 +157,7 @@ func TestTraceShowsRepliesAsLuaSeesThemInRedis(t *testing.T) {
 	var got []string
 	Run(t, func(w *World) {
 		a := w.AddClient("A", w.AddNode("Redis"))
-		a.OnScript = func(trace string) { got = append(got, strings.Split(trace, "\n")[2]) }
+		a.OnScript = func(trace Trace) { got = append(got, strings.Split(trace.Text, "\n")[2]) }
 		for _, command := range commands {
 			a.Redis().Eval(ctx, describeReply, nil, strings.Fields(command))
 		}

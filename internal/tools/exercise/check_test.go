@@ -60,7 +60,7 @@ const notImplemented = "not implemented"
 
 var rejectionParts = regexp.MustCompile(`Requirement: (.+) Observed: .+ Likely cause: (.+)`)
 
-const traceHeading = "The last script"
+var scriptTraces = regexp.MustCompile(`(The script|Script \d+ of \d+) in .*`)
 
 var aboutGoCode = regexp.MustCompile(`Do |Watch|deadline|returns the error`)
 
@@ -75,7 +75,7 @@ func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
 	assert.Equal(t, c.failure == "", status == 0, "whether it is accepted")
 	if c.failure == "" || c.failure == notImplemented {
 		assert.Contains(t, report, c.failure)
-		assert.NotContains(t, report, traceHeading)
+		assert.NotRegexp(t, scriptTraces, report)
 		return
 	}
 	assert.Empty(t, term.TooWide(report))
@@ -87,8 +87,7 @@ func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
 	assert.Contains(t, unwrapped, strings.TrimSuffix(rejection[1], ".")+" ... FAILED",
 		"the list and the report must blame the same requirement")
 
-	_, trace, _ := strings.Cut(unwrapped, traceHeading)
-	trace, _, _ = strings.Cut(trace, "Requirement:")
+	trace, _, _ := strings.Cut(scriptTraces.FindString(unwrapped), "Requirement:")
 	assert.Contains(t, trace, traces[c.name])
 	if e.number == "06" || aboutGoCode.MatchString(rejection[1]) {
 		assert.Empty(t, trace, "the requirement does not test a script")

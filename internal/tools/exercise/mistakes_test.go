@@ -54,6 +54,9 @@ func setThenFence(finish string) []edit {
 		fence, err := nodes`}}
 }
 
+// cleanUp makes chapter 07's Acquire release after a failure, as chapter 06's does.
+var cleanUp = edit{"Acquire", "fence == 0 {", "fence == 0 { Release(ctx, nodes, key, token)"}
+
 var processCounter = edit{"Acquire", "func Acquire", "var last int64; func Acquire"}
 
 // causes has part of the cause that the judge must name, for mistakes whose symptom is puzzling or
@@ -145,6 +148,9 @@ var traces = map[string]string{
 	"only writes are fenced":         "an earlier call, B's Read(10):",
 	"every read stores its token":    "HSET guard:stock fence 9 → 0",
 	"value stored before the check":  "HSET guard:stock value stale → 0",
+	"missing key, then a cleanup":    `NX PX 2500 → {ok = "OK"} fails: ERR`,
+	"0 if free, then a cleanup":      "INCR fence:{lock:order} → 1 returns 0",
+	"0 if resent, then a cleanup":    "NX PX 30000 → false returns 0",
 }
 
 var mistakes = map[string][]mistake{
@@ -718,6 +724,18 @@ var mistakes = map[string][]mistake{
 		}},
 		{"SET's reply compared with 'OK'", "Acquire creates a key that expires after ttl", []edit{
 			{"acquireScript", "'PX', ttl)", "'PX', ttl) == 'OK'"},
+		}},
+		{"missing key, then a cleanup", "Acquire creates a key that expires after ttl", []edit{
+			{"Acquire", `, "fence:{" + key + "}"`, ""},
+			cleanUp,
+		}},
+		{"0 if free, then a cleanup", "Acquire creates a key that expires after ttl", []edit{
+			{"acquireScript", "'INCR', counter)", "'INCR', counter) - 1"},
+			cleanUp,
+		}},
+		{"0 if resent, then a cleanup", "Acquire succeeds when a lost reply", []edit{
+			ownKeyIsBusy,
+			cleanUp,
 		}},
 		{"wrong value in the lock's key", "Every holder gets a positive fence", []edit{
 			{"acquireScript", "'SET', key, token", "'SET', key, counter"},

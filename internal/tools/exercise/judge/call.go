@@ -3,7 +3,7 @@ package judge
 import (
 	"errors"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"testing/synctest"
 	"time"
 
@@ -12,10 +12,12 @@ import (
 
 // call is a call into the solution. It has its own goroutine, because a fault may suspend it.
 type call struct {
-	trial  *trial
-	name   string                 // "A's Acquire"
-	script atomic.Pointer[string] // the trace of its last script
-	done   chan struct{}
+	trial *trial
+	name  string // "A's Acquire"
+	done  chan struct{}
+
+	mu      sync.Mutex
+	scripts []script // in the order in which they were first sent
 
 	// Valid once done is closed.
 	ok  bool

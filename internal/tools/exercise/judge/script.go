@@ -1,47 +1,83 @@
 package judge
 
 import (
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
+	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/term"
 )
 
+// script is one of the distinct scripts that a call has sent.
+type script struct {
+	last sim.Trace
+	runs int
+}
+
 // keepScript stores a trace in the client's running call. A script between calls belongs to none.
-func (c *client) keepScript(trace string) {
+func (c *client) keepScript(trace sim.Trace) {
 	c.ranScript.Store(true)
 	if running := c.running.Load(); running != nil {
-		running.script.Store(&trace)
+		running.addTrace(trace)
 	}
 }
 
-// suspectLastCall adds the script of the call that was just checked to the report. Use it where a
-// mistake in that script makes only a later call fail.
+func (c *call) addTrace(trace sim.Trace) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	i := slices.IndexFunc(c.scripts, func(s script) bool { return s.last.Hash == trace.Hash })
+	if i < 0 {
+		i = len(c.scripts)
+		c.scripts = append(c.scripts, script{})
+	}
+	c.scripts[i].last = trace
+	if !trace.CacheMiss {
+		c.scripts[i].runs++
+	}
+}
+
+// suspectLastCall adds the scripts of the call that was just checked to the report. Use it where a
+// mistake in them makes only a later call fail.
 func (tr *trial) suspectLastCall() { tr.suspectedCall = tr.lastCall }
 
-// scripts shows the last script of the suspected call, and then that of the failing call.
+// scripts shows the scripts of the suspected call, and then those of the failing call.
 func (tr *trial) scripts() string {
 	if tr.lastCall == nil || tr.hideScripts {
 		return ""
 	}
 	var earlier string
 	if tr.suspectedCall != nil {
-		earlier = tr.lastScript("The last script in an earlier call, ", tr.suspectedCall)
+		earlier = tr.scriptsOf(tr.suspectedCall, "an earlier call, "+tr.suspectedCall.name)
 	}
-	return earlier + tr.lastScript("The last script in ", tr.lastCall)
+	return earlier + tr.scriptsOf(tr.lastCall, tr.lastCall.name)
 }
 
-func (tr *trial) lastScript(heading string, c *call) string {
-	trace := c.script.Load()
-	if trace == nil {
-		return ""
-	}
+// scriptsOf shows a call's first two scripts and its last, which may be a cleanup.
+func (tr *trial) scriptsOf(c *call, callName string) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	owners := strings.NewReplacer(tr.a.owner, "<A's owner>", tr.b.owner, "<B's owner>")
-	text := heading + c.name + ":\n"
-	for line := range strings.Lines(owners.Replace(*trace)) {
-		text += fit(line)
+	var text string
+	for i, s := range c.scripts {
+		if i >= 2 && i < len(c.scripts)-1 {
+			continue
+		}
+		heading := "The script in " + callName
+		if len(c.scripts) > 1 {
+			heading = fmt.Sprintf("Script %d of %d in %s", i+1, len(c.scripts), callName)
+		}
+		if s.runs > 1 {
+			heading += fmt.Sprintf(" (the last of %d runs)", s.runs)
+		}
+		text += term.Wrap(heading+":", "")
+		for line := range strings.Lines(owners.Replace(s.last.Text)) {
+			text += fit(line)
+		}
+		text += "\n"
 	}
-	return text + "\n"
+	return text
 }
 
 var (

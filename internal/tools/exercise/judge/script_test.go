@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 
 	"example.com/redislock/internal/term"
@@ -20,6 +21,13 @@ func reportAfter(t *testing.T, steps func(*trial)) string {
 		tr.fail("It failed.")
 	})
 	return tr.report
+}
+
+// reportOfCall fails a trial after a call in which A runs send. It reports send's error, if any.
+func reportOfCall(t *testing.T, send func(*trial) error) string {
+	return reportAfter(t, func(tr *trial) {
+		tr.start(tr.a, "Acquire", func() (bool, error) { return true, send(tr) }).result()
+	})
 }
 
 // scripted returns a lock whose Acquire runs the scripts, and whose Release runs none.
@@ -37,7 +45,7 @@ func scripted(scripts ...string) lock {
 	}
 }
 
-func TestReportShowsTheLastScriptBeforeTheExplanation(t *testing.T) {
+func TestReportShowsTheScriptsBeforeTheExplanation(t *testing.T) {
 	l := scripted("return 0", `
 		redis.call('RPUSH', KEYS[1], ARGV[1], ARGV[2])
 		return #redis.call('LRANGE', KEYS[1], 0, -1)`)
@@ -47,7 +55,12 @@ func TestReportShowsTheLastScriptBeforeTheExplanation(t *testing.T) {
 		l.mustAcquire(tr, tr.a)
 	})
 	assert.Contains(t, report, `
-The last script in A's Acquire:
+Script 1 of 2 in A's Acquire:
+  KEYS = {"lock:order"}
+  ARGV = {"<A's token 2>", "<A's owner>"}
+  returns 0
+
+Script 2 of 2 in A's Acquire:
   KEYS = {"lock:order"}
   ARGV = {"<A's token 2>", "<A's owner>"}
   RPUSH lock:order <A's token 2> <A's owner> → 6
@@ -81,16 +94,16 @@ func TestReportSaysWhichCallRanTheScript(t *testing.T) {
 			h := l.mustAcquire(tr, tr.a)
 			tr.suspectLastCall()
 			l.release(tr, h).result()
-		}, "The last script in an earlier call, A's Acquire:"},
+		}, "The script in an earlier call, A's Acquire:"},
 		{"both calls ran one", func(tr *trial) {
 			l.mustAcquire(tr, tr.a)
 			tr.suspectLastCall()
 			l.mustAcquire(tr, tr.b)
-		}, "The last script in an earlier call, A's Acquire: The last script in B's Acquire:"},
+		}, "The script in an earlier call, A's Acquire: The script in B's Acquire:"},
 		{"a paused call ran one", func(tr *trial) {
 			tr.a.PauseAfter(anyCommand)
 			overtake(tr, l.acquire(tr, tr.a.newHold()))
-		}, "The last script in A's Acquire:"},
+		}, "The script in A's Acquire:"},
 		{"a paused call ran none", func(tr *trial) {
 			h := l.mustAcquire(tr, tr.a)
 			tr.a.PauseBefore(anyCommand)
@@ -102,11 +115,69 @@ func TestReportSaysWhichCallRanTheScript(t *testing.T) {
 			tr.sleep(time.Minute)
 		}, ""},
 	}
-	heading := regexp.MustCompile(`The last script.*`)
+	heading := regexp.MustCompile(`The script.*`)
 	for _, tt := range tests {
 		headings := heading.FindAllString(reportAfter(t, tt.steps), -1)
 		assert.Equal(t, tt.want, strings.Join(headings, " "), tt.name)
 	}
+}
+
+func TestReportShowsTheLastRunOfUpToThreeScripts(t *testing.T) {
+	tests := []struct {
+		scripts string // Each letter is a script, which returns its position in the call.
+		want    []string
+	}{
+		{"a", []string{"The script in A's Acquire:", "returns 1"}},
+		{"aa", []string{"The script in A's Acquire (the last of 2 runs):", "returns 2"}},
+		{"abac", []string{
+			"Script 1 of 3 in A's Acquire (the last of 2 runs):", "returns 3",
+			"Script 2 of 3 in A's Acquire:", "returns 2",
+			"Script 3 of 3 in A's Acquire:", "returns 4",
+		}},
+		{"abcde", []string{
+			"Script 1 of 5 in A's Acquire:", "returns 1",
+			"Script 2 of 5 in A's Acquire:", "returns 2",
+			"Script 5 of 5 in A's Acquire:", "returns 5",
+		}},
+	}
+	senders := map[string]func(*trial, *redis.Script){
+		"EVAL":       func(tr *trial, s *redis.Script) { s.Eval(tr.ctx, tr.a.rdb, nil) },
+		"EVALSHA":    func(tr *trial, s *redis.Script) { s.Run(tr.ctx, tr.a.rdb, nil) },
+		"EVALSHA_RO": func(tr *trial, s *redis.Script) { s.RunRO(tr.ctx, tr.a.rdb, nil) },
+	}
+	summary := regexp.MustCompile(`.* in A's Acquire.*|returns .*|fails: .*`)
+	for _, tt := range tests {
+		for command, send := range senders {
+			report := reportOfCall(t, func(tr *trial) error {
+				for _, name := range tt.scripts {
+					tr.a.rdb.Incr(tr.ctx, "n")
+					send(tr, redis.NewScript("return tonumber(redis.call('GET', 'n')) --"+string(name)))
+				}
+				return nil
+			})
+			assert.Equal(t, tt.want, summary.FindAllString(report, -1), "%s by %s", tt.scripts, command)
+		}
+	}
+}
+
+func TestCleanupDoesNotHideAScriptThatWasNeverLoaded(t *testing.T) {
+	report := reportOfCall(t, func(tr *trial) error {
+		defer tr.a.rdb.Eval(tr.ctx, "return 0", nil)
+		return redis.NewScript("return 1").EvalSha(tr.ctx, tr.a.rdb, nil).Err()
+	})
+	assert.Regexp(t, `(?s)Script 1 of 2 .*fails: NOSCRIPT.*Script 2 of 2 .*returns 0`, report)
+}
+
+func TestLongHeadingIsWrapped(t *testing.T) {
+	report := reportAfter(t, func(tr *trial) {
+		tr.start(tr.b, `Write("a:1, b|2", 10)`, func() (bool, error) {
+			return scripted("return 0", "return 1", "return 1").acquireFunc(tr.ctx, tr.b.newHold())
+		}).result()
+		tr.suspectLastCall()
+		scripted().mustAcquire(tr, tr.a)
+	})
+	assert.Contains(t, report, "Script 2 of 2 in an earlier call, B's Write")
+	assert.Empty(t, term.TooWide(report))
 }
 
 func TestLongValuesAreShortenedButKeepTheReply(t *testing.T) {
