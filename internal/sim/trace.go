@@ -53,7 +53,8 @@ func (n *Node) traceScript(r *request) (finish func(reply string)) {
 		if commands > maxTracedCommands {
 			lines = append(lines, fmt.Sprintf("… and %d more", commands-maxTracedCommands))
 		}
-		lines = append(lines, scriptResult(reply))
+		lost := r.loseReply || r.conn.err != nil
+		lines = append(lines, scriptResult(reply, lost))
 		r.client.OnScript(Trace{
 			Hash:      scriptHash(r.args),
 			Text:      n.world.tokens.bracket(r.client.name, strings.Join(lines, "\n")),
@@ -104,16 +105,22 @@ func commandLine(command []string, reply string) string {
 	return strings.Join(words, " ")
 }
 
-func scriptResult(reply string) string {
+// scriptResult says how a script ended, and what value the Go code receives, if any.
+func scriptResult(reply string, lost bool) string {
+	inLua, inGo := luaValue(reply), goValue(reply)
 	switch {
 	case reply == proto.Inline("QUEUED"):
 		return "(not traced, because it is in a transaction)"
-	case reply == proto.Nil, reply == proto.NilResp3:
-		return "returns nil or false" // Redis sends the same reply for both.
 	case strings.HasPrefix(reply, "-"):
 		return "fails: " + formatReply(reply)
+	case reply == proto.Nil, reply == proto.NilResp3:
+		inLua = "nil or false" // Redis sends the same reply for both.
+		inGo = "the error redis.Nil"
 	}
-	return "returns " + luaValue(reply)
+	if lost {
+		return "returns " + inLua + ", but the reply is lost"
+	}
+	return "returns " + inLua + "\nin Go, Result() gives " + inGo
 }
 
 // luaValue formats a RESP reply as the Lua value that Redis converts it to.
@@ -135,4 +142,23 @@ func luaValue(reply string) string {
 		items[i] = luaValue(item)
 	}
 	return "{" + strings.Join(items, ", ") + "}"
+}
+
+// goValue formats a script's reply as the Go value that go-redis converts it to.
+func goValue(reply string) string {
+	switch {
+	case reply == proto.Nil, reply == proto.NilResp3:
+		return "nil"
+	case strings.HasPrefix(reply, ":"):
+		return "int64(" + formatReply(reply) + ")"
+	case strings.HasPrefix(reply, "$"), strings.HasPrefix(reply, "+"):
+		return strconv.Quote(formatReply(reply))
+	case strings.HasPrefix(reply, "-"):
+		return fmt.Sprintf("<error %q>", formatReply(reply))
+	}
+	items, _ := proto.ReadArray(reply) // miniredis returns no other type from a script.
+	for i, item := range items {
+		items[i] = goValue(item)
+	}
+	return "[]any{" + strings.Join(items, ", ") + "}"
 }

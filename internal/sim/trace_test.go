@@ -2,6 +2,9 @@ package sim
 
 import (
 	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/resp"
 )
 
 // lastTrace returns the lines of the last script's trace. It also runs send without a trace, to
@@ -26,11 +30,13 @@ func lastTrace(t *testing.T, send func(redis.UniversalClient)) []string {
 	return strings.Split(last, "\n")
 }
 
-// traceBody returns a script's trace without KEYS and ARGV.
+const resultInGo = "in Go, Result() gives "
+
+// traceBody returns a script's trace without KEYS, ARGV and the result in Go.
 func traceBody(t *testing.T, script string) []string {
 	lines := lastTrace(t, func(rdb redis.UniversalClient) { rdb.Eval(ctx, script, nil) })
 	require.Greater(t, len(lines), 2)
-	return lines[2:]
+	return slices.DeleteFunc(lines[2:], func(l string) bool { return strings.HasPrefix(l, resultInGo) })
 }
 
 func TestTraceNamesTokens(t *testing.T) {
@@ -49,6 +55,7 @@ func TestTraceNamesTokens(t *testing.T) {
 		`SET k by_<A's token 2> NX PX 2500 → false`,
 		`GET k → "by_<A's token>"`,
 		`returns "<A's token 2>"`,
+		`in Go, Result() gives "<A's token 2>"`,
 	}, lines)
 }
 
@@ -107,6 +114,75 @@ func TestTraceOfScriptInTransaction(t *testing.T) {
 	assert.Equal(t, []string{
 		`KEYS = {"k"}`, "ARGV = {}", "(not traced, because it is in a transaction)",
 	}, lines)
+}
+
+// describeResult formats what go-redis has returned, taking the types from the values.
+func describeResult(value any, err error) string {
+	if errors.Is(err, redis.Nil) {
+		return "the error redis.Nil"
+	}
+	switch value := value.(type) {
+	case nil:
+		return "nil"
+	case string:
+		return fmt.Sprintf("%q", value)
+	case error:
+		return fmt.Sprintf("<error %q>", value)
+	case []any:
+		var items []string
+		for _, item := range value {
+			items = append(items, describeResult(item, nil))
+		}
+		return "[]any{" + strings.Join(items, ", ") + "}"
+	}
+	return fmt.Sprintf("%T(%[1]v)", value)
+}
+
+var returnValues = []string{
+	"1", "0", "-2", "2.9", "2^40", "true", "false", "nil", "", "'1'", "''", "'nil'", "'QUEUED'",
+	`'a "b"\r\n'`, "redis.call('SET', 'k', 1)", "redis.call('GET', 'missing')",
+	"{}", "{1, {'1', false}, {ok = 'OK'}}", "{1, nil, 2}", "{fence = 1}", "{{err = 'ERR no'}}",
+}
+
+func TestTraceEndsWithWhatGoRedisReturns(t *testing.T) {
+	for _, value := range returnValues {
+		var want string
+		lines := lastTrace(t, func(rdb redis.UniversalClient) {
+			want = describeResult(rdb.Eval(ctx, "return "+value, nil).Result())
+		})
+		assert.Equal(t, resultInGo+want, lines[len(lines)-1], value)
+	}
+}
+
+func TestTraceEndsWithWhatGoRedisReturnsFromRealRedis(t *testing.T) {
+	realRedis := redistest.Start(t).Client(t)
+	for _, value := range returnValues {
+		want := describeResult(realRedis.Eval(ctx, "return "+value, nil).Result())
+		lines := lastTrace(t, func(rdb redis.UniversalClient) { rdb.Eval(ctx, "return "+value, nil) })
+		assert.Equal(t, resultInGo+want, lines[len(lines)-1], value)
+	}
+}
+
+func TestTraceHasNoResultInGoAfterAnErrorOrALostReply(t *testing.T) {
+	var traces []string
+	Run(t, func(w *World) {
+		a := w.AddClient("A", w.AddNode("Redis"), func(o *redis.Options) { o.MaxRetries = -1 })
+		a.OnScript = func(trace Trace) { traces = append(traces, trace.Text) }
+		require.Error(w, a.Redis().Eval(ctx, "return {err = 'ERR no'}", nil).Err())
+
+		a.LoseReply(resp.Any, 1)
+		require.Error(w, a.Redis().Eval(ctx, "return 1", nil).Err())
+
+		late := a.DeliverLate(resp.Any)
+		require.Error(w, a.Redis().Eval(ctx, "return 2", nil).Err())
+		late.Deliver()
+	})
+	const arguments = "KEYS = {}\nARGV = {}\n"
+	assert.Equal(t, []string{
+		arguments + "fails: ERR no",
+		arguments + "returns 1, but the reply is lost",
+		arguments + "returns 2, but the reply is lost",
+	}, traces)
 }
 
 func TestTraceLeavesOtherConnectionsAlone(t *testing.T) {

@@ -59,6 +59,7 @@ Script 1 of 2 in A's Acquire:
   KEYS = {"lock:order"}
   ARGV = {"<A's token 2>", "<A's owner>"}
   returns 0
+  in Go, Result() gives int64(0)
 
 Script 2 of 2 in A's Acquire:
   KEYS = {"lock:order"}
@@ -67,6 +68,7 @@ Script 2 of 2 in A's Acquire:
   LRANGE lock:order 0 -1 → {"<A's token>", "<A's owner>", "<B's token>", "<B's
     owner>", "<A's token 2>", "<A's owner>"} (a list)
   returns 6
+  in Go, Result() gives int64(6)
 
 Requirement:`)
 }
