@@ -28,7 +28,7 @@ func (tr *trial) describe(problem string) string {
 
 func (tr *trial) explain(problem string) string {
 	return labelled("Requirement:  ", tr.statement+".") +
-		labelled("Observed:     ", problem) +
+		labelled("Observed:     ", withoutScriptHash(problem)) +
 		labelled("Likely cause: ", tr.cause)
 }
 
@@ -47,7 +47,9 @@ func (tr *trial) timeline() string {
 	history.Events = history.Events[max(0, len(history.Events)-maxEvents):]
 	for i := range history.Events {
 		e := &history.Events[i]
-		abbreviate(e)
+		if e.Kind == sim.Command {
+			relabel(e)
+		}
 		if e.Kind == sim.Command && e.Key != key {
 			*e = withoutKeyState(*e)
 		}
@@ -65,14 +67,23 @@ func withoutKeyState(e sim.Event) sim.Event {
 	return sim.Event{At: e.At, Kind: sim.Fault, Client: e.Client, Text: e.Text + " → " + e.Reply}
 }
 
-// abbreviate drops what is too wide for a column: a script's arguments and the end of a long reply.
-func abbreviate(e *sim.Event) {
+// relabel rewrites what is easily misread in a command's row, or is too wide for a column.
+func relabel(e *sim.Event) {
 	if strings.HasPrefix(e.Text, "EVAL") {
 		e.Text, _, _ = strings.Cut(e.Text, " ")
 	}
-	e.Reply = strings.Replace(e.Reply, " No matching script. Please use EVAL.", "", 1)
 	const maxReply = 20
-	if reply := []rune(e.Reply); len(reply) > maxReply {
-		e.Reply = string(reply[:maxReply]) + "…"
+	reply, lost := strings.CutSuffix(e.Reply, sim.LostSuffix)
+	switch runes := []rune(reply); {
+	case reply == "":
+		reply = `""`
+	case strings.HasPrefix(reply, "NOSCRIPT"): // Script.Run expects this, and then sends EVAL.
+		reply = "not cached yet"
+	case len(runes) > maxReply:
+		reply = string(runes[:maxReply]) + "…"
 	}
+	if lost {
+		reply += sim.LostSuffix
+	}
+	e.Reply = reply
 }

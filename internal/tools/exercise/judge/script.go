@@ -73,12 +73,17 @@ func (tr *trial) scriptsOf(c *call, callName string) string {
 		}
 		text += term.Wrap(heading+":", "")
 		for line := range strings.Lines(owners.Replace(s.last.Text)) {
-			text += fit(line)
+			text += fit(withoutScriptHash(line))
 		}
 		text += "\n"
 	}
 	return text
 }
+
+// scriptHash matches what miniredis appends to some errors, which is no part of their cause.
+var scriptHash = regexp.MustCompile(` script: [0-9a-f]{40}, &c\.?`)
+
+func withoutScriptHash(text string) string { return scriptHash.ReplaceAllString(text, "") }
 
 var (
 	longLine = regexp.MustCompile(`(.{150}).+(.{70})`) // The end has the reply.
