@@ -84,6 +84,9 @@ func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
 	require.NotNil(t, rejection, "the report lacks a requirement, a symptom or a cause")
 	assert.Contains(t, rejection[1], c.failure)
 	assert.Contains(t, rejection[2], causes[c.name])
+	if e.number == "01" {
+		assert.NotRegexp(t, "token|script|Lua", rejection[2], "chapter 01 has none of these")
+	}
 	assert.Contains(t, unwrapped, strings.TrimSuffix(rejection[1], ".")+" ... FAILED",
 		"the list and the report must blame the same requirement")
 

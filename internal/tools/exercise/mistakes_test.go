@@ -54,6 +54,14 @@ func setThenFence(finish string) []edit {
 		fence, err := nodes`}}
 }
 
+// compareResult makes a function compare the any from Result(), instead of calling Bool().
+func compareResult(function, client, comparison string) []edit {
+	return []edit{
+		{function, "return " + client + ".Eval", "reply, err := " + client + ".Eval"},
+		{function, ".Bool()", ".Result(); return err == nil && reply " + comparison + ", err"},
+	}
+}
+
 // cleanUp makes chapter 07's Acquire release after a failure, as chapter 06's does.
 var cleanUp = edit{"Acquire", "fence == 0 {", "fence == 0 { Release(ctx, nodes, key, token)"}
 
@@ -130,6 +138,18 @@ var causes = map[string]string{
 	"fence not returned":                "does not return the counter",
 	"value stored before the check":     "before it checks the fence",
 	"fence stored before the check":     "before it checks the fence",
+	"Acquire's reply == 1":              "an int64 in an any",
+	"Acquire's reply != 0":              "an int64 in an any",
+	"Release's reply == 1":              "an int64 in an any",
+	"Release's reply != 0":              "an int64 in an any",
+	"Renew's reply == 1":                "an int64 in an any",
+	"Renew's reply != 0":                "an int64 in an any",
+	"Write's reply == 1":                "an int64 in an any",
+	"Write's reply != 0":                "an int64 in an any",
+	"nil error wrapped":                 "wraps a nil error",
+	"nil error formatted with %v":       "wraps a nil error",
+	"Release needs an extra vote":       "more votes than a majority",
+	"Release needs every vote":          "more votes than a majority",
 }
 
 // traces has the part of the script's trace that reveals a mistake.
@@ -151,6 +171,10 @@ var traces = map[string]string{
 	"missing key, then a cleanup":    `NX PX 2500 → {ok = "OK"} fails: ERR`,
 	"0 if free, then a cleanup":      "INCR fence:{lock:order} → 1 returns 0",
 	"0 if resent, then a cleanup":    "NX PX 30000 → false returns 0",
+	"Release's reply == 1":           "Result() gives int64(1)",
+	"Release's reply != 0":           "Result() gives int64(0)",
+	"Renew's reply == 1":             "Result() gives int64(1)",
+	"Renew's reply != 0":             "Result() gives int64(0)",
 }
 
 var mistakes = map[string][]mistake{
@@ -177,6 +201,12 @@ var mistakes = map[string][]mistake{
 		}},
 		{"wrong key deleted", "Release frees the lock", []edit{
 			{"Release", "Del(ctx, key)", `Del(ctx, "lock:"+key)`},
+		}},
+		{"nil error wrapped", "Release frees the lock", []edit{
+			{"Release", "rdb.Del(ctx, key).Err()", `fmt.Errorf("DEL: %w", rdb.Del(ctx, key).Err())`},
+		}},
+		{"nil error formatted with %v", "Release frees the lock", []edit{
+			{"Release", "rdb.Del(ctx, key).Err()", `fmt.Errorf("DEL: %v", rdb.Del(ctx, key).Err())`},
 		}},
 		{"TTL of at least a second", "Acquire creates a key that expires after ttl", []edit{
 			{"Acquire", "key, ttl).Err()", "key, max(ttl, time.Second)).Err()"},
@@ -291,6 +321,14 @@ var mistakes = map[string][]mistake{
 		{"GET, GETDEL, then restore", "Release never deletes another client's key", []edit{
 			{"Release", "return rdb.Eval", tokenCheckInGo + deleteThenRestore + "return rdb.Eval"},
 		}},
+		{"Acquire's reply == 1", "Acquire creates a key that expires after ttl",
+			compareResult("Acquire", "rdb", "== 1")},
+		{"Acquire's reply != 0", "On a busy lock, Acquire returns false",
+			compareResult("Acquire", "rdb", "!= 0")},
+		{"Release's reply == 1", "Release frees the lock",
+			compareResult("Release", "rdb", "== 1")},
+		{"Release's reply != 0", "Release returns false after the key has expired",
+			compareResult("Release", "rdb", "!= 0")},
 		{"script does not delete", "Release frees the lock", []edit{
 			{"releaseScript", "redis.call('DEL', key)", "1"},
 		}},
@@ -341,6 +379,13 @@ var mistakes = map[string][]mistake{
 		}},
 		{"Renew's token and TTL swapped", "Renew resets the holder's TTL to ttl", []edit{
 			{"Renew", "token, ttl.Milliseconds()", "ttl.Milliseconds(), token"},
+		}},
+		{"Renew's reply == 1", "Renew resets the holder's TTL to ttl",
+			compareResult("Renew", "rdb", "== 1")},
+		{"Renew's reply != 0", "Renew returns false for an expired key",
+			compareResult("Renew", "rdb", "!= 0")},
+		{"nil error wrapped", "Acquire creates a key that expires after ttl", []edit{
+			{"Acquire", "return deadline, acquired, err", `return deadline, acquired, fmt.Errorf("%w", err)`},
 		}},
 		{"PEXPIRE NX", "Renew resets the holder's TTL to ttl", []edit{
 			{"renewScript", "'PEXPIRE', key, ttl", "'PEXPIRE', key, ttl, 'NX'"},
@@ -674,6 +719,12 @@ var mistakes = map[string][]mistake{
 		{"one key counts as released", "true only if a quorum had the holder's key", []edit{
 			{"Release", ">= quorum(nodes)", "> 0"},
 		}},
+		{"Release needs an extra vote", "within a second even if nodes hang", []edit{
+			{"Release", ">= quorum(nodes)", "> quorum(nodes)"},
+		}},
+		{"Release needs every vote", "within a second even if nodes hang", []edit{
+			{"Release", ">= quorum(nodes)", "== len(nodes)"},
+		}},
 		{"unbuffered channel", "No goroutine is leaked", []edit{
 			{"broadcast", "chan reply, len(nodes)", "chan reply"},
 		}},
@@ -771,6 +822,10 @@ var mistakes = map[string][]mistake{
 			{"writeScript", "return 1", ""},
 			{"writeScript", "redis.call('HSET'", "return redis.call('HSET'"},
 		}},
+		{"Write's reply == 1", "The current holder can read and write repeatedly",
+			compareResult("Write", "storage", "== 1")},
+		{"Write's reply != 0", "Write rejects a fence lower than an earlier Write's",
+			compareResult("Write", "storage", "!= 0")},
 		{"String instead of Text", "The current holder can read and write repeatedly", []edit{
 			{"Read", ".Text()", ".String(), nil"},
 		}},

@@ -54,6 +54,23 @@ func (c *call) within(timeout time.Duration) *call {
 // callTimeout is shorter than ttl, so that waiting for a busy lock is reported as such.
 const callTimeout = 10 * time.Second
 
+// Common ways to misread a reply, in a script and in the code that calls it.
+const (
+	luaTrap = "In Lua, a nil reply is false, not nil, and 0 is true."
+	goTrap  = "In Go, a number from Result() is an int64 in an any, so it never equals a plain 0 or 1."
+)
+
+// hintIfScript waits for the call. If it has sent a script, the hints follow the likely cause.
+func (c *call) hintIfScript(hints ...string) *call {
+	c.within(callTimeout)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.scripts) > 0 {
+		c.trial.cause += " " + strings.Join(hints, " ")
+	}
+	return c
+}
+
 // result waits for the call, which must not return an error.
 func (c *call) result() bool {
 	c.within(callTimeout)
@@ -66,6 +83,10 @@ func (c *call) result() bool {
 	if errors.As(c.err, new(redis.Error)) && !strings.Contains(c.err.Error(), outageReply) {
 		c.trial.suspect("A command or a script has a mistake. In a script, KEYS and ARGV count " +
 			"from 1, arguments are strings, and a nil reply is false.")
+	}
+	if c.err != nil && strings.Contains(c.err.Error(), "%!w(<nil>)") {
+		c.trial.suspect("The code wraps a nil error. fmt.Errorf never returns nil, so call it " +
+			"only if err != nil.")
 	}
 	if c.err != nil {
 		c.trial.fail("%s returned an error: %v", c.name, c.err)

@@ -126,18 +126,17 @@ func (l lock) resetsTTL(tr *trial) {
 	value := tr.node.Value(key)
 	tr.sleep(ttl / 2)
 	h.ttl = 40500 * time.Millisecond
-	l.renew(tr, h).expect(true, "A holds the lock")
+	l.renew(tr, h).hintIfScript(goTrap).expect(true, "A holds the lock")
 	tr.suspect("Renew rewrites the key, or does not run PEXPIRE with ttl.Milliseconds().")
 	tr.expectTTL(tr.node, h.ttl)
 	tr.expectUnchanged(value)
 }
 
 func (l lock) renewReportsExpiry(tr *trial) {
-	tr.suspect("Renew writes the key, or returns true without checking for its token.")
+	tr.suspect("Renew writes the key, does not check for its token, or misreads a reply.")
 	h := l.mustAcquire(tr, tr.a)
-	tr.suspectLuaCondition()
 	tr.sleep(ttl + time.Second)
-	l.renew(tr, h).expect(false, "the key has expired")
+	l.renew(tr, h).hintIfScript(luaTrap, goTrap).expect(false, "the key has expired")
 	tr.expectTTL(tr.node, 0)
 }
 

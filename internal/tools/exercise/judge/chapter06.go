@@ -225,13 +225,14 @@ func (l lock) survivesHang(tr *trial, nodes []*sim.Node) {
 
 // locksDespiteHang takes the likely cause of a call that does not return in time.
 func (l lock) locksDespiteHang(tr *trial, nodes []*sim.Node, ifSlow string) {
-	const votesLost = "A timeout fails the whole call, or a hung node uses up the time of the " +
-		"others. Contact them in parallel, and keep the votes that have arrived."
+	const tooFewVotes = "The call demands more votes than a majority, or broadcast loses votes " +
+		"when a node hangs. Contact the nodes in parallel. After a timeout, keep the votes that " +
+		"have arrived."
 	h := tr.a.newHold()
 	for _, start := range []func(*trial, *hold) *call{l.acquire, l.release} {
 		tr.suspect(ifSlow)
 		c := start(tr, h).within(hangLimit)
-		tr.suspect(votesLost)
+		tr.suspect(tooFewVotes)
 		c.expect(true, "a majority of the nodes is healthy")
 		tr.sleep(time.Second)
 	}

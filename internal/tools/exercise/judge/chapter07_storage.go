@@ -71,7 +71,8 @@ func (s storage) storesValues(tr *trial) {
 	for _, value := range []string{"first", last} {
 		tr.suspect("Write rejects a fence equal to the highest, or stores the value but does not " +
 			"return true.")
-		s.mustWrite(tr, tr.b, value, currentFence)
+		write := s.write(tr, tr.b, value, currentFence).hintIfScript(goTrap)
+		write.expect(true, "the storage has seen no higher fence")
 		tr.suspect("Write and Read disagree on where the value is, or one of them alters it.")
 		tr.suspectLastCall()
 		s.expectValue(tr, value)
@@ -90,11 +91,12 @@ func (s storage) rejectsAfterWrite(tr *trial) {
 	s.mustWrite(tr, tr.b, "new", currentFence)
 	tr.suspect("Write does not store its fence, misreads the stored one, or reports a " +
 		"rejection as true.")
-	for range 2 { // The first rejection must not lower the highest fence.
-		s.write(tr, tr.a, "stale", staleFence).expect(false, "B has written with a higher fence")
-		tr.suspect("Write stores something before it checks the fence.")
-		tr.suspectLastCall()
-	}
+	const reason = "B has written with a higher fence"
+	s.write(tr, tr.a, "stale", staleFence).hintIfScript(goTrap).expect(false, reason)
+	tr.suspect("Write stores something before it checks the fence.")
+	tr.suspectLastCall()
+	s.write(tr, tr.a, "stale", staleFence).expect(false, reason) // The fence must not have dropped.
+	tr.suspectLastCall()
 	s.expectValue(tr, "new")
 }
 

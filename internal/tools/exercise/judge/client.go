@@ -28,7 +28,6 @@ type client struct {
 	running    atomic.Pointer[call]
 	replyDelay atomic.Int64 // a time.Duration
 	requests   atomic.Int64
-	ranScript  atomic.Bool
 	redisHangs atomic.Bool
 	timesOut   atomic.Bool
 }

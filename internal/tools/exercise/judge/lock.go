@@ -82,9 +82,7 @@ func (l lock) setsTTL(tr *trial) {
 		h := tr.a.newHold()
 		h.ttl = ttl
 		tr.suspect("Acquire mistakes a free lock for a busy one, or misreads a reply.")
-		c := l.acquire(tr, h).within(callTimeout)
-		tr.suspectLuaCondition()
-		c.expect(true, "the lock is free")
+		l.acquire(tr, h).hintIfScript(luaTrap, goTrap).expect(true, "the lock is free")
 		tr.suspectTTLOfNewKey()
 		tr.expectTTL(tr.node, ttl)
 		tr.sleep(ttl + time.Second)
@@ -124,10 +122,9 @@ func (l lock) respectsHolder(tr *trial) {
 			"part of them. A Lua list starts at index 1.")
 	}
 	l.mustAcquire(tr, tr.a)
-	tr.suspectLuaCondition()
 	value := tr.node.Value(key)
 	tr.sleep(ttl / 2)
-	l.acquire(tr, tr.b.newHold()).expect(false, "A holds the lock")
+	l.acquire(tr, tr.b.newHold()).hintIfScript(luaTrap, goTrap).expect(false, "A holds the lock")
 	tr.suspect("Acquire writes the key or sets its TTL even when the lock is busy.")
 	tr.expectTTL(tr.node, ttl/2)
 	if tr.node.Value(key) != value {
@@ -179,11 +176,15 @@ func (l lock) survivesCrash(tr *trial) {
 }
 
 func (l lock) releases(tr *trial) {
-	tr.suspect("Acquire stores the token in the wrong place. Or Release uses the wrong key or " +
-		"argument, or misreads a reply.")
+	tr.suspect("Release uses the wrong key, treats a normal reply as an error, or wraps a nil " +
+		"error with fmt.Errorf.")
 	h := l.mustAcquire(tr, tr.a)
 	tr.suspectLastCall()
-	l.release(tr, h).expect(true, "A holds the lock")
+	release := l.release(tr, h)
+	release.result() // Chapter 01, which has no tokens, can only return an error.
+	tr.suspect("Acquire stores the token in the wrong place. Or Release uses the wrong key or " +
+		"argument, or misreads a reply.")
+	release.hintIfScript(goTrap).expect(true, "A holds the lock")
 	tr.suspect("Release deletes another key or nothing, or leaves part of the key behind.")
 	tr.suspectLastCall()
 	l.acquire(tr, tr.b.newHold()).expect(true, "A has released the lock")
@@ -195,11 +196,10 @@ func (l lock) releaseReturnsErrors(tr *trial) {
 }
 
 func (l lock) reportsExpiry(tr *trial) {
-	tr.suspect("Release returns true without checking that it deleted anything.")
+	tr.suspect("Release misreads a reply, or does not check that it deleted anything.")
 	h := l.mustAcquire(tr, tr.a)
-	tr.suspectLuaCondition()
 	tr.sleep(ttl + time.Second)
-	l.release(tr, h).expect(false, "the key has expired")
+	l.release(tr, h).hintIfScript(luaTrap, goTrap).expect(false, "the key has expired")
 	tr.expectTTL(tr.node, 0)
 }
 

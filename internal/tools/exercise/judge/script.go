@@ -18,7 +18,6 @@ type script struct {
 
 // keepScript stores a trace in the client's running call. A script between calls belongs to none.
 func (c *client) keepScript(trace sim.Trace) {
-	c.ranScript.Store(true)
 	if running := c.running.Load(); running != nil {
 		running.addTrace(trace)
 	}

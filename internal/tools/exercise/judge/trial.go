@@ -84,14 +84,6 @@ func (tr *trial) recoverLeak() {
 // symptom, tell them apart with another check, or else list them all.
 func (tr *trial) suspect(cause string) { tr.cause = cause }
 
-// suspectLuaCondition adds Lua's two traps to the cause, if the solution has run a script.
-func (tr *trial) suspectLuaCondition() {
-	if tr.a.ranScript.Load() {
-		tr.cause += " Check the script's conditions: in Lua, a nil reply is false, not nil, " +
-			"and 0 is true."
-	}
-}
-
 // fail reports a violation and ends the scenario.
 func (tr *trial) fail(format string, args ...any) {
 	tr.report = tr.describe(fmt.Sprintf(format, args...))
