@@ -40,7 +40,7 @@ func hintFor(ctx context.Context, node *redis.Options, err error) string {
 func sentinelHint(ctx context.Context, node *redis.Options) string {
 	rdb := redis.NewClient(node)
 	defer rdb.Close()
-	// The field is redis_mode, or server_mode since Valkey 9.
+	// The field is redis_mode, or server_mode since Valkey 8.0.
 	if !strings.Contains(rdb.Info(ctx, "server").Val(), "_mode:sentinel") {
 		return ""
 	}
