@@ -150,6 +150,8 @@ var causes = map[string]string{
 	"nil error formatted with %v":       "wraps a nil error",
 	"Release needs an extra vote":       "more votes than a majority",
 	"Release needs every vote":          "more votes than a majority",
+	"missing key, then a cleanup":       "lacks a key",
+	"missing key in a broadcast":        "lacks a key",
 }
 
 // traces has the part of the script's trace that reveals a mistake.
@@ -779,6 +781,12 @@ var mistakes = map[string][]mistake{
 		{"missing key, then a cleanup", "Acquire creates a key that expires after ttl", []edit{
 			{"Acquire", `, "fence:{" + key + "}"`, ""},
 			cleanUp,
+		}},
+		{"missing key in a broadcast", "Acquire creates a key that expires after ttl", []edit{
+			{"Acquire", "fence, err :=", `
+				_, err = broadcast(ctx, nodes, acquireScript, keys[:1], token, ttl.Milliseconds())
+				if err != nil { return Grant{}, false, err }
+				fence, err :=`},
 		}},
 		{"0 if free, then a cleanup", "Acquire creates a key that expires after ttl", []edit{
 			{"acquireScript", "'INCR', counter)", "'INCR', counter) - 1"},

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"sync"
 	"testing/synctest"
@@ -73,25 +74,31 @@ func (c *call) hintIfScript(hints ...string) *call {
 
 // result waits for the call, which must not return an error.
 func (c *call) result() bool {
-	c.within(callTimeout)
-	if errors.Is(c.err, redis.Nil) {
+	if c.within(callTimeout).err != nil {
+		c.reportError()
+	}
+	return c.ok
+}
+
+// reportError fails the trial. Some errors say more about the cause than the scenario can.
+func (c *call) reportError() {
+	message := fmt.Sprint(c.err) // Unlike Error, this survives a nil pointer.
+	// broadcast keeps only the text of a script's error.
+	fromRedis := errors.As(c.err, new(redis.Error)) || strings.Contains(message, "user_script")
+	switch {
+	case errors.Is(c.err, redis.Nil):
 		c.trial.suspect("redis.Nil means a missing key, a refused SET NX, or a script that returns " +
 			"nil or false. Either a script takes the wrong branch or returns the wrong value, or " +
 			"the Go code must expect this reply, which is not a failure.")
 		c.trial.fail("%s returned redis.Nil as an error.", c.name)
-	}
-	if errors.As(c.err, new(redis.Error)) && !strings.Contains(c.err.Error(), outageReply) {
-		c.trial.suspect("A command or a script has a mistake. In a script, KEYS and ARGV count " +
-			"from 1, arguments are strings, and a nil reply is false.")
-	}
-	if c.err != nil && strings.Contains(c.err.Error(), "%!w(<nil>)") {
+	case fromRedis && !strings.Contains(message, outageReply):
+		c.trial.suspect("A command or a script has a mistake, or lacks a key or an argument. In a " +
+			"script, KEYS and ARGV count from 1, arguments are strings, and a nil reply is false.")
+	case strings.Contains(message, "%!w(<nil>)"):
 		c.trial.suspect("The code wraps a nil error. fmt.Errorf never returns nil, so call it " +
 			"only if err != nil.")
 	}
-	if c.err != nil {
-		c.trial.fail("%s returned an error: %v", c.name, c.err)
-	}
-	return c.ok
+	c.trial.fail("%s returned an error: %s", c.name, message)
 }
 
 // expect waits for the call and checks its result.
