@@ -62,6 +62,14 @@ func compareResult(function, client, comparison string) []edit {
 	}
 }
 
+// broadcastFirst makes chapter 07's Acquire begin by broadcasting its script with these arguments.
+func broadcastFirst(args string) []edit {
+	return []edit{{"Acquire", "fence, err :=", `
+		_, err = broadcast(ctx, nodes, acquireScript, ` + args + `)
+		if err != nil { return Grant{}, false, err }
+		fence, err :=`}}
+}
+
 // cleanUp makes chapter 07's Acquire release after a failure, as chapter 06's does.
 var cleanUp = edit{"Acquire", "fence == 0 {", "fence == 0 { Release(ctx, nodes, key, token)"}
 
@@ -72,7 +80,7 @@ var processCounter = edit{"Acquire", "func Acquire", "var last int64; func Acqui
 var causes = map[string]string{
 	"Duration sent as it is":            "nanoseconds",
 	"EXPIRE with milliseconds":          "take seconds",
-	"Lua syntax error":                  "a script has a mistake",
+	"Lua syntax error":                  "has a mistake",
 	"deadline checked by the loop":      "share one select",
 	"HEXISTS as a condition":            "0 is true",
 	"timeout left to go-redis":          "go-redis ignores the context",
@@ -120,7 +128,7 @@ var causes = map[string]string{
 	"Eval outlives the timeout":         "go-redis resends",
 	"Write returns HSET's reply":        "stores the value but does not return true",
 	"String instead of Text":            "String()",
-	"owner and token swapped":           "Acquire stores the token in the wrong place",
+	"owner and token swapped":           "Acquire does not store what Release looks for",
 	"HGETALL read as a map":             "misreads the stored one",
 	"SET's reply compared with 'OK'":    "takes the wrong branch",
 	"list indexed from 0":               "list starts at index 1",
@@ -138,20 +146,23 @@ var causes = map[string]string{
 	"fence not returned":                "does not return the counter",
 	"value stored before the check":     "before it checks the fence",
 	"fence stored before the check":     "before it checks the fence",
-	"Acquire's reply == 1":              "an int64 in an any",
-	"Acquire's reply != 0":              "an int64 in an any",
-	"Release's reply == 1":              "an int64 in an any",
-	"Release's reply != 0":              "an int64 in an any",
-	"Renew's reply == 1":                "an int64 in an any",
-	"Renew's reply != 0":                "an int64 in an any",
-	"Write's reply == 1":                "an int64 in an any",
-	"Write's reply != 0":                "an int64 in an any",
+	"Acquire's reply == 1":              "If you compare Result()",
+	"Acquire's reply != 0":              "If you compare Result()",
+	"Release's reply == 1":              "If you compare Result()",
+	"Release's reply != 0":              "If you compare Result()",
+	"Renew's reply == 1":                "If you compare Result()",
+	"Renew's reply != 0":                "If you compare Result()",
+	"Write's reply == 1":                "If you compare Result()",
+	"Write's reply != 0":                "If you compare Result()",
 	"nil error wrapped":                 "wraps a nil error",
 	"nil error formatted with %v":       "wraps a nil error",
 	"Release needs an extra vote":       "more votes than a majority",
 	"Release needs every vote":          "more votes than a majority",
 	"missing key, then a cleanup":       "lacks a key",
 	"missing key in a broadcast":        "lacks a key",
+	"seconds in a broadcast":            "has a mistake",
+	"DEL without a key":                 "lacks a key",
+	"0 if free, then a cleanup":         "the script returns the wrong value",
 }
 
 // traces has the part of the script's trace that reveals a mistake.
@@ -207,8 +218,11 @@ var mistakes = map[string][]mistake{
 		{"nil error wrapped", "Release frees the lock", []edit{
 			{"Release", "rdb.Del(ctx, key).Err()", `fmt.Errorf("DEL: %w", rdb.Del(ctx, key).Err())`},
 		}},
-		{"nil error formatted with %v", "Release frees the lock", []edit{
-			{"Release", "rdb.Del(ctx, key).Err()", `fmt.Errorf("DEL: %v", rdb.Del(ctx, key).Err())`},
+		{"DEL's reply misread", "Release frees the lock", []edit{
+			{"Release", "return rdb", "if rdb.Del(ctx, key).Val() != 0 { return ErrBusy }; return rdb"},
+		}},
+		{"DEL without a key", "Release frees the lock", []edit{
+			{"Release", "Del(ctx, key)", "Del(ctx)"},
 		}},
 		{"TTL of at least a second", "Acquire creates a key that expires after ttl", []edit{
 			{"Acquire", "key, ttl).Err()", "key, max(ttl, time.Second)).Err()"},
@@ -386,8 +400,8 @@ var mistakes = map[string][]mistake{
 			compareResult("Renew", "rdb", "== 1")},
 		{"Renew's reply != 0", "Renew returns false for an expired key",
 			compareResult("Renew", "rdb", "!= 0")},
-		{"nil error wrapped", "Acquire creates a key that expires after ttl", []edit{
-			{"Acquire", "return deadline, acquired, err", `return deadline, acquired, fmt.Errorf("%w", err)`},
+		{"nil error formatted with %v", "Acquire creates a key that expires after ttl", []edit{
+			{"Acquire", "deadline, acquired, err", `deadline, acquired, fmt.Errorf("EVAL: %v", err)`},
 		}},
 		{"PEXPIRE NX", "Renew resets the holder's TTL to ttl", []edit{
 			{"renewScript", "'PEXPIRE', key, ttl", "'PEXPIRE', key, ttl, 'NX'"},
@@ -782,12 +796,10 @@ var mistakes = map[string][]mistake{
 			{"Acquire", `, "fence:{" + key + "}"`, ""},
 			cleanUp,
 		}},
-		{"missing key in a broadcast", "Acquire creates a key that expires after ttl", []edit{
-			{"Acquire", "fence, err :=", `
-				_, err = broadcast(ctx, nodes, acquireScript, keys[:1], token, ttl.Milliseconds())
-				if err != nil { return Grant{}, false, err }
-				fence, err :=`},
-		}},
+		{"missing key in a broadcast", "Acquire creates a key that expires after ttl",
+			broadcastFirst("keys[:1], token, ttl.Milliseconds()")},
+		{"seconds in a broadcast", "Acquire creates a key that expires after ttl",
+			broadcastFirst("keys, token, ttl.Seconds()")},
 		{"0 if free, then a cleanup", "Acquire creates a key that expires after ttl", []edit{
 			{"acquireScript", "'INCR', counter)", "'INCR', counter) - 1"},
 			cleanUp,

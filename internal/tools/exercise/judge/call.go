@@ -55,10 +55,12 @@ func (c *call) within(timeout time.Duration) *call {
 // callTimeout is shorter than ttl, so that waiting for a busy lock is reported as such.
 const callTimeout = 10 * time.Second
 
-// Common ways to misread a reply, in a script and in the code that calls it.
+// Common ways to misread a reply, in Go and in Lua.
 const (
-	luaTrap = "In Lua, a nil reply is false, not nil, and 0 is true."
-	goTrap  = "In Go, a number from Result() is an int64 in an any, so it never equals a plain 0 or 1."
+	goTrap = "If you compare Result() with 0 or 1, use Int64() instead: an int64 never " +
+		"equals an int."
+	luaTrap = "If the script returns the wrong value, check its branches: in Lua, 0 is true, and " +
+		"a nil reply is false, not nil."
 )
 
 // hintIfScript waits for the call. If it has sent a script, the hints follow the likely cause.
@@ -83,18 +85,22 @@ func (c *call) result() bool {
 // reportError fails the trial. Some errors say more about the cause than the scenario can.
 func (c *call) reportError() {
 	message := fmt.Sprint(c.err) // Unlike Error, this survives a nil pointer.
-	// broadcast keeps only the text of a script's error.
-	fromRedis := errors.As(c.err, new(redis.Error)) || strings.Contains(message, "user_script")
+	// In chapter 07, a traced script may go through broadcast, which keeps only an error's text.
+	fromRedis := errors.As(c.err, new(redis.Error)) ||
+		(!c.trial.hideScripts && strings.Contains(message, "ERR "))
 	switch {
 	case errors.Is(c.err, redis.Nil):
 		c.trial.suspect("redis.Nil means a missing key, a refused SET NX, or a script that returns " +
 			"nil or false. Either a script takes the wrong branch or returns the wrong value, or " +
 			"the Go code must expect this reply, which is not a failure.")
 		c.trial.fail("%s returned redis.Nil as an error.", c.name)
+	case strings.Contains(message, "NOSCRIPT"):
+		c.trial.suspect("EvalSha works only if Redis has cached the script. Use Eval or Script.Run.")
 	case fromRedis && !strings.Contains(message, outageReply):
-		c.trial.suspect("A command or a script has a mistake, or lacks a key or an argument. In a " +
-			"script, KEYS and ARGV count from 1, arguments are strings, and a nil reply is false.")
-	case strings.Contains(message, "%!w(<nil>)"):
+		c.trial.suspect("The request to Redis has a mistake, or lacks a key or an argument.")
+		c.hintIfScript("In a script, KEYS and ARGV count from 1, arguments are strings, and a nil " +
+			"reply is false.")
+	case strings.Contains(message, "%!w(<nil>)"), strings.HasSuffix(message, ": <nil>"):
 		c.trial.suspect("The code wraps a nil error. fmt.Errorf never returns nil, so call it " +
 			"only if err != nil.")
 	}

@@ -136,7 +136,7 @@ func (l lock) renewReportsExpiry(tr *trial) {
 	tr.suspect("Renew writes the key, does not check for its token, or misreads a reply.")
 	h := l.mustAcquire(tr, tr.a)
 	tr.sleep(ttl + time.Second)
-	l.renew(tr, h).hintIfScript(luaTrap, goTrap).expect(false, "the key has expired")
+	l.renew(tr, h).hintIfScript(goTrap, luaTrap).expect(false, "the key has expired")
 	tr.expectTTL(tr.node, 0)
 }
 

@@ -95,7 +95,8 @@ func (s storage) rejectsAfterWrite(tr *trial) {
 	s.write(tr, tr.a, "stale", staleFence).hintIfScript(goTrap).expect(false, reason)
 	tr.suspect("Write stores something before it checks the fence.")
 	tr.suspectLastCall()
-	s.write(tr, tr.a, "stale", staleFence).expect(false, reason) // The fence must not have dropped.
+	// The first rejection must not lower the highest fence.
+	s.write(tr, tr.a, "stale", staleFence).expect(false, reason)
 	tr.suspectLastCall()
 	s.expectValue(tr, "new")
 }

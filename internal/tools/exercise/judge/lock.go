@@ -82,7 +82,7 @@ func (l lock) setsTTL(tr *trial) {
 		h := tr.a.newHold()
 		h.ttl = ttl
 		tr.suspect("Acquire mistakes a free lock for a busy one, or misreads a reply.")
-		l.acquire(tr, h).hintIfScript(luaTrap, goTrap).expect(true, "the lock is free")
+		l.acquire(tr, h).hintIfScript(goTrap, luaTrap).expect(true, "the lock is free")
 		tr.suspectTTLOfNewKey()
 		tr.expectTTL(tr.node, ttl)
 		tr.sleep(ttl + time.Second)
@@ -124,7 +124,7 @@ func (l lock) respectsHolder(tr *trial) {
 	l.mustAcquire(tr, tr.a)
 	value := tr.node.Value(key)
 	tr.sleep(ttl / 2)
-	l.acquire(tr, tr.b.newHold()).hintIfScript(luaTrap, goTrap).expect(false, "A holds the lock")
+	l.acquire(tr, tr.b.newHold()).hintIfScript(goTrap, luaTrap).expect(false, "A holds the lock")
 	tr.suspect("Acquire writes the key or sets its TTL even when the lock is busy.")
 	tr.expectTTL(tr.node, ttl/2)
 	if tr.node.Value(key) != value {
@@ -176,15 +176,11 @@ func (l lock) survivesCrash(tr *trial) {
 }
 
 func (l lock) releases(tr *trial) {
-	tr.suspect("Release uses the wrong key, treats a normal reply as an error, or wraps a nil " +
-		"error with fmt.Errorf.")
+	tr.suspect("Release misreads a reply, or uses the wrong key or argument. Or Acquire does not " +
+		"store what Release looks for.")
 	h := l.mustAcquire(tr, tr.a)
 	tr.suspectLastCall()
-	release := l.release(tr, h)
-	release.result() // Chapter 01, which has no tokens, can only return an error.
-	tr.suspect("Acquire stores the token in the wrong place. Or Release uses the wrong key or " +
-		"argument, or misreads a reply.")
-	release.hintIfScript(goTrap).expect(true, "A holds the lock")
+	l.release(tr, h).hintIfScript(goTrap).expect(true, "A holds the lock")
 	tr.suspect("Release deletes another key or nothing, or leaves part of the key behind.")
 	tr.suspectLastCall()
 	l.acquire(tr, tr.b.newHold()).expect(true, "A has released the lock")
@@ -199,7 +195,7 @@ func (l lock) reportsExpiry(tr *trial) {
 	tr.suspect("Release misreads a reply, or does not check that it deleted anything.")
 	h := l.mustAcquire(tr, tr.a)
 	tr.sleep(ttl + time.Second)
-	l.release(tr, h).hintIfScript(luaTrap, goTrap).expect(false, "the key has expired")
+	l.release(tr, h).hintIfScript(goTrap, luaTrap).expect(false, "the key has expired")
 	tr.expectTTL(tr.node, 0)
 }
 

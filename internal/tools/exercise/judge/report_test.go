@@ -37,6 +37,7 @@ func TestReportShowsACacheMissThatFailsTheCall(t *testing.T) {
 	})
 	assert.Contains(t, report, "EVALSHA → not cached yet")
 	assert.Contains(t, report, "returned an error: NOSCRIPT")
+	assert.Contains(t, report, "Likely cause: EvalSha")
 }
 
 func TestReportOmitsTheHashFromAScriptError(t *testing.T) {

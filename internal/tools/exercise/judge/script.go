@@ -68,9 +68,9 @@ func (tr *trial) scriptsOf(c *call, callName string) string {
 			heading = fmt.Sprintf("Script %d of %d in %s", i+1, len(c.scripts), callName)
 		}
 		if s.runs > 1 {
-			heading += fmt.Sprintf(" (the last of %d runs)", s.runs)
+			heading += " (last run)"
 		}
-		text += term.Wrap(heading+":", "")
+		text += heading + ":\n"
 		for line := range strings.Lines(owners.Replace(s.last.Text)) {
 			text += fit(withoutScriptHash(line))
 		}
@@ -79,10 +79,10 @@ func (tr *trial) scriptsOf(c *call, callName string) string {
 	return text
 }
 
-// scriptHash matches what miniredis appends to some errors, which is no part of their cause.
-var scriptHash = regexp.MustCompile(` script: [0-9a-f]{40}, &c\.?`)
+// hashSuffix matches what miniredis appends to some errors, which is no part of their cause.
+var hashSuffix = regexp.MustCompile(` script: [0-9a-f]{40}, &c\.?`)
 
-func withoutScriptHash(text string) string { return scriptHash.ReplaceAllString(text, "") }
+func withoutScriptHash(text string) string { return hashSuffix.ReplaceAllString(text, "") }
 
 var (
 	longLine = regexp.MustCompile(`(.{150}).+(.{70})`) // The end has the reply.

@@ -130,9 +130,9 @@ func TestReportShowsTheLastRunOfUpToThreeScripts(t *testing.T) {
 		want    []string
 	}{
 		{"a", []string{"The script in A's Acquire:", "returns 1"}},
-		{"aa", []string{"The script in A's Acquire (the last of 2 runs):", "returns 2"}},
+		{"aa", []string{"The script in A's Acquire (last run):", "returns 2"}},
 		{"abac", []string{
-			"Script 1 of 3 in A's Acquire (the last of 2 runs):", "returns 3",
+			"Script 1 of 3 in A's Acquire (last run):", "returns 3",
 			"Script 2 of 3 in A's Acquire:", "returns 2",
 			"Script 3 of 3 in A's Acquire:", "returns 4",
 		}},
@@ -168,18 +168,6 @@ func TestCleanupDoesNotHideAScriptThatWasNeverLoaded(t *testing.T) {
 		return redis.NewScript("return 1").EvalSha(tr.ctx, tr.a.rdb, nil).Err()
 	})
 	assert.Regexp(t, `(?s)Script 1 of 2 .*fails: NOSCRIPT.*Script 2 of 2 .*returns 0`, report)
-}
-
-func TestLongHeadingIsWrapped(t *testing.T) {
-	report := reportAfter(t, func(tr *trial) {
-		tr.start(tr.b, `Write("a:1, b|2", 10)`, func() (bool, error) {
-			return scripted("return 0", "return 1", "return 1").acquireFunc(tr.ctx, tr.b.newHold())
-		}).result()
-		tr.suspectLastCall()
-		scripted().mustAcquire(tr, tr.a)
-	})
-	assert.Contains(t, report, "Script 2 of 2 in an earlier call, B's Write")
-	assert.Empty(t, term.TooWide(report))
 }
 
 func TestLongValuesAreShortenedButKeepTheReply(t *testing.T) {
