@@ -84,7 +84,7 @@ var causes = map[string]string{
 	"deadline checked by the loop":      "share one select",
 	"HEXISTS as a condition":            "0 is true",
 	"timeout left to go-redis":          "go-redis ignores the context",
-	"missing key compared with nil":     "a nil reply is false, not nil",
+	"missing key compared with nil":     "a nil reply from Redis becomes false",
 	"loop in the foreground":            "no goroutine of its own",
 	"fixed interval":                    "interval does not depend on ttl",
 	"cancel deferred in Watch":          "defer cancel",

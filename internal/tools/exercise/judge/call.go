@@ -60,7 +60,7 @@ const (
 	goTrap = "If you compare Result() with 0 or 1, use Int64() instead: an int64 never " +
 		"equals an int."
 	luaTrap = "If the script returns the wrong value, check its branches: in Lua, 0 is true, and " +
-		"a nil reply is false, not nil."
+		"a nil reply from Redis becomes false."
 )
 
 // hintIfScript waits for the call. If it has sent a script, the hints follow the likely cause.

@@ -133,7 +133,7 @@ func (l lock) resetsTTL(tr *trial) {
 }
 
 func (l lock) renewReportsExpiry(tr *trial) {
-	tr.suspect("Renew writes the key, does not check for its token, or misreads a reply.")
+	tr.suspect("Renew misreads a reply, or does not check for its token. Or it creates the key.")
 	h := l.mustAcquire(tr, tr.a)
 	tr.sleep(ttl + time.Second)
 	l.renew(tr, h).hintIfScript(goTrap, luaTrap).expect(false, "the key has expired")

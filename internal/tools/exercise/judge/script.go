@@ -67,10 +67,10 @@ func (tr *trial) scriptsOf(c *call, callName string) string {
 		if len(c.scripts) > 1 {
 			heading = fmt.Sprintf("Script %d of %d in %s", i+1, len(c.scripts), callName)
 		}
-		if s.runs > 1 {
-			heading += " (last run)"
-		}
 		text += heading + ":\n"
+		if s.runs > 1 {
+			text += "  (It ran more than once. This is its last run.)\n"
+		}
 		for line := range strings.Lines(owners.Replace(s.last.Text)) {
 			text += fit(withoutScriptHash(line))
 		}

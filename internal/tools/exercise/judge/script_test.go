@@ -125,14 +125,15 @@ func TestReportSaysWhichCallRanTheScript(t *testing.T) {
 }
 
 func TestReportShowsTheLastRunOfUpToThreeScripts(t *testing.T) {
+	const repeated = "(It ran more than once. This is its last run.)"
 	tests := []struct {
 		scripts string // Each letter is a script, which returns its position in the call.
 		want    []string
 	}{
 		{"a", []string{"The script in A's Acquire:", "returns 1"}},
-		{"aa", []string{"The script in A's Acquire (last run):", "returns 2"}},
+		{"aa", []string{"The script in A's Acquire:", repeated, "returns 2"}},
 		{"abac", []string{
-			"Script 1 of 3 in A's Acquire (last run):", "returns 3",
+			"Script 1 of 3 in A's Acquire:", repeated, "returns 3",
 			"Script 2 of 3 in A's Acquire:", "returns 2",
 			"Script 3 of 3 in A's Acquire:", "returns 4",
 		}},
@@ -147,7 +148,7 @@ func TestReportShowsTheLastRunOfUpToThreeScripts(t *testing.T) {
 		"EVALSHA":    func(tr *trial, s *redis.Script) { s.Run(tr.ctx, tr.a.rdb, nil) },
 		"EVALSHA_RO": func(tr *trial, s *redis.Script) { s.RunRO(tr.ctx, tr.a.rdb, nil) },
 	}
-	summary := regexp.MustCompile(`.* in A's Acquire.*|returns .*|fails: .*`)
+	summary := regexp.MustCompile(`.* in A's Acquire.*|\(It .*|returns .*|fails: .*`)
 	for _, tt := range tests {
 		for command, send := range senders {
 			report := reportOfCall(t, func(tr *trial) error {
