@@ -109,6 +109,7 @@ var causes = map[string]string{
 	"channel never closed":              "never closed",
 	"rollback after a success":          "rolls back after a success",
 	"refusals counted as failures":      "A refusal is a reply",
+	"refusals fail with a nil cause":    "A refusal is a reply",
 	"failures compared with the quorum": "Count the replies",
 	"deadline not returned":             "does not return the deadline",
 	"Release drops the error":           "Release drops",
@@ -693,6 +694,14 @@ var mistakes = map[string][]mistake{
 		}},
 		{"refusals counted as failures", "Half of the nodes are not a majority", []edit{
 			{"broadcast", "len(nodes)-len(errs) <", "len(votes) <"},
+		}},
+		{"refusals fail with a nil cause", "Half of the nodes are not a majority", []edit{
+			{"broadcast", "len(nodes)-len(errs) <", "len(votes) <"},
+			{"broadcast", "%q", "%w"},
+			{"broadcast", "len(nodes), errs)", "len(nodes), errors.Join(errs...))"},
+		}},
+		{"nil error wrapped", "Acquire succeeds on a majority of the nodes", []edit{
+			{"broadcast", "return votes, nil", `return votes, fmt.Errorf("%w", errors.Join(errs...))`},
 		}},
 		{"failures compared with the quorum", "Half of the nodes are too few replies", []edit{
 			{"broadcast", "len(nodes)-len(errs) <", "len(errs) >="},

@@ -101,8 +101,9 @@ func (c *call) reportError() {
 		c.hintIfScript("In a script, KEYS and ARGV count from 1, arguments are strings, and a nil " +
 			"reply is false.")
 	case strings.Contains(message, "%!w(<nil>)"), strings.HasSuffix(message, ": <nil>"):
-		c.trial.suspect("The code wraps a nil error. fmt.Errorf never returns nil, so call it " +
-			"only if err != nil.")
+		// Keep the scenario's cause: after another mistake, a correct error path can print a nil.
+		c.trial.cause += " Or the code wraps a nil error, which prints as <nil>. fmt.Errorf " +
+			"never returns nil, so call it only if err != nil."
 	}
 	c.trial.fail("%s returned an error: %s", c.name, message)
 }
