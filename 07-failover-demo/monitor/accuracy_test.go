@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -29,12 +30,19 @@ import (
 
 // The metrics match two independent counts: the commands that Redis ran inside the scripts, and
 // the scripts that passed through a proxy.
+//
+// The counts agree only if no call times out. So the clients run in virtual time, which does not
+// advance while they wait for a stalled server.
 func TestMetricsMatchTheServer(t *testing.T) {
 	t.Parallel()
-	const callers, callsEach = 8, 6
 	server := redistest.Start(t)
 	proxy := redistest.NewProxy(t, server.Addr())
-	rdb := proxy.Client(t)
+	synctest.Test(t, func(t *testing.T) { testMetricsMatch(t, server, proxy) })
+}
+
+func testMetricsMatch(t *testing.T, server *redistest.Server, proxy *redistest.Proxy) {
+	const callers, callsEach = 8, 6
+	rdb := connectInBubble(t, proxy.Addr())
 	m := monitor.New()
 	rdb.AddHook(m.Hook("redis"))
 	renewOften := watchdog.WithRenewEvery(20 * time.Millisecond)
@@ -56,6 +64,7 @@ func TestMetricsMatchTheServer(t *testing.T) {
 				}
 				lock, err := acquire(ctx, "order:1", ttl)
 				if err != nil {
+					assert.ErrorIs(t, err, watchdog.ErrNotAcquired)
 					continue
 				}
 				if call%3 == 2 {

@@ -115,11 +115,13 @@ func TestAuditReadsTheEvictionPolicy(t *testing.T) {
 func TestAuditOfHealthyLocks(t *testing.T) {
 	t.Parallel()
 	rdb := redistest.Start(t).Client(t)
-	_, err := watchdog.New(rdb).TryLock(ctx, "order:1", ttl)
+	_, err := watchdog.New(rdb, watchdog.WithRequestTimeout(requestTimeout)).
+		TryLock(ctx, "order:1", ttl)
 	require.NoError(t, err)
 	owner := reentrant.WithOwner(ctx)
+	locker := reentrant.New(rdb, reentrant.WithRequestTimeout(requestTimeout))
 	for range 3 {
-		_, err := reentrant.New(rdb).TryLock(owner, "order:2", ttl)
+		_, err := locker.TryLock(owner, "order:2", ttl)
 		require.NoError(t, err)
 	}
 	report, err := monitor.Audit(ctx, rdb, monitor.Limits{MaxTTL: ttl})
@@ -134,11 +136,13 @@ func TestAuditOfHealthyLocks(t *testing.T) {
 func TestAuditNamesTheHolder(t *testing.T) {
 	t.Parallel()
 	rdb := redistest.Start(t).Client(t)
-	_, err := watchdog.New(rdb, watchdog.WithHolder("pod-7")).TryLock(ctx, "order:1", ttl)
+	_, err := watchdog.New(rdb, watchdog.WithHolder("pod-7"),
+		watchdog.WithRequestTimeout(requestTimeout)).TryLock(ctx, "order:1", ttl)
 	require.NoError(t, err)
 	owner := reentrant.WithOwner(ctx)
 	for _, name := range []string{"pod-8.shop", "pod-9"} {
-		_, err := reentrant.New(rdb, reentrant.WithHolder(name)).TryLock(owner, "order:2", ttl)
+		_, err := reentrant.New(rdb, reentrant.WithHolder(name),
+			reentrant.WithRequestTimeout(requestTimeout)).TryLock(owner, "order:2", ttl)
 		require.NoError(t, err)
 	}
 	const unrelatedValue = "a secret since 2026-12-18T03:12:05Z"
@@ -202,7 +206,8 @@ func TestPasswordIsNotExposed(t *testing.T) {
 		rdb := connect(t, &redis.Options{Addr: server.Addr(), Password: password})
 		m := monitor.New()
 		rdb.AddHook(m.Hook("redis-1"))
-		locker := monitor.Wrap(m, "orders", watchdog.New(rdb), watchdogErrors)
+		timeout := watchdog.WithRequestTimeout(requestTimeout)
+		locker := monitor.Wrap(m, "orders", watchdog.New(rdb, timeout), watchdogErrors)
 
 		_, lockErr := locker.TryLock(ctx, "order:1", ttl)
 		_, auditErr := monitor.Audit(ctx, rdb, monitor.Limits{})

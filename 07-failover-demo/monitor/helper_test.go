@@ -35,6 +35,9 @@ var ctx = context.Background()
 const (
 	ttl = 30 * time.Second
 
+	// requestTimeout replaces the locks' default, which a stall of a real server can exceed.
+	requestTimeout = ttl / 3
+
 	// Arguments of require.Eventually.
 	waitFor = 30 * time.Second
 	tick    = 10 * time.Millisecond
@@ -64,6 +67,15 @@ func connect(t *testing.T, opts *redis.Options) *redis.Client {
 	rdb := redis.NewClient(opts)
 	t.Cleanup(func() { _ = rdb.Close() })
 	return rdb
+}
+
+// connectInBubble returns a client of a real server, for use inside a synctest bubble.
+func connectInBubble(t *testing.T, addr string) *redis.Client {
+	return connect(t, &redis.Options{
+		Addr:        addr,
+		ReadTimeout: waitFor, // a socket's timeout still runs in real time
+		PoolSize:    100,     // a wait for a connection would use a timer from outside the bubble
+	})
 }
 
 // watchOnce runs Watch until its first audit has been exported.

@@ -3,6 +3,7 @@ package monitor_test
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -32,7 +33,8 @@ func TestFaultsOnARealServer(t *testing.T) {
 			rdb := connect(t, &redis.Options{Addr: server.Addr(), ReadTimeout: time.Second})
 			m := monitor.New()
 			rdb.AddHook(m.Hook("redis"))
-			locker := monitor.Wrap(m, "orders", watchdog.New(rdb), watchdogErrors)
+			timeout := watchdog.WithRequestTimeout(3 * time.Second) // each fault uses all of it
+			locker := monitor.Wrap(m, "orders", watchdog.New(rdb, timeout), watchdogErrors)
 			lock, err := locker.TryLock(ctx, "order:1", ttl)
 			require.NoError(t, err)
 			require.NoError(t, lock.Unlock(ctx))
@@ -60,17 +62,20 @@ func TestFaultsOnARealServer(t *testing.T) {
 
 func TestSeriesDoNotGrowWithKeys(t *testing.T) {
 	t.Parallel()
-	rdb := redistest.Start(t).Client(t)
-	m := monitor.New()
-	rdb.AddHook(m.Hook("redis"))
-	locker := monitor.Wrap(m, "orders", watchdog.New(rdb), watchdogErrors)
-	var seriesCounts []int
-	for i := range 200 {
-		lock, err := locker.TryLock(ctx, fmt.Sprint("order:", i), ttl)
-		require.NoError(t, err)
-		require.NoError(t, rdb.Set(ctx, fmt.Sprint("stock:", i), i, 0).Err())
-		seriesCounts = append(seriesCounts, len(scrape(t, m)))
-		require.NoError(t, lock.Unlock(ctx))
-	}
-	require.Equal(t, seriesCounts[0], seriesCounts[len(seriesCounts)-1])
+	server := redistest.Start(t)
+	synctest.Test(t, func(t *testing.T) { // so that a stall cannot time out a call
+		rdb := connectInBubble(t, server.Addr())
+		m := monitor.New()
+		rdb.AddHook(m.Hook("redis"))
+		locker := monitor.Wrap(m, "orders", watchdog.New(rdb), watchdogErrors)
+		var seriesCounts []int
+		for i := range 200 {
+			lock, err := locker.TryLock(ctx, fmt.Sprint("order:", i), ttl)
+			require.NoError(t, err)
+			require.NoError(t, rdb.Set(ctx, fmt.Sprint("stock:", i), i, 0).Err())
+			seriesCounts = append(seriesCounts, len(scrape(t, m)))
+			require.NoError(t, lock.Unlock(ctx))
+		}
+		require.Equal(t, seriesCounts[0], seriesCounts[len(seriesCounts)-1])
+	})
 }
