@@ -14,7 +14,9 @@ type act struct {
 	name  string // labels its row in the summary
 	title string // heads its table
 
-	ttl          time.Duration
+	ttl        time.Duration
+	renewEvery time.Duration // 0 for the lock's default
+
 	sentinel     bool // the first node is a primary with a replica, managed by Sentinel
 	needsRedis   bool // embedded servers cannot simulate the fault
 	needsSIGSTOP bool // a worker is paused with SIGSTOP
@@ -55,7 +57,8 @@ var acts = []act{
 		id:         actFailover,
 		name:       "failover",
 		title:      "the primary crashes; Sentinel promotes a stale replica",
-		ttl:        longTTL,
+		ttl:        50 * time.Second, // a leftover key must expire within stallTimeout
+		renewEvery: 45 * time.Second, // a renewal would find the key gone, and stop the holder
 		sentinel:   true,
 		needsRedis: true,
 		firstRole:  workUntilGoAhead,

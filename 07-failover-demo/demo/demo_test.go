@@ -12,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/testenv"
 )
 
 // testAct runs an act with each lock. TestMetricsDistinguishTheActs covers lock 04.
@@ -30,6 +31,25 @@ func testAct(t *testing.T, act string, locks ...string) {
 
 // Losing an unreplicated key breaks a single-node lock, but not a quorum lock.
 func TestFailover(t *testing.T) { testAct(t, actFailover, "03", "06", "07") }
+
+// The holder must not learn of its loss from a renewal while the other workers are delayed.
+func TestFailoverWithDelayedWaiters(t *testing.T) {
+	testenv.SkipUnlessLong(t)
+	t.Parallel()
+	const delay = 20 * time.Second
+	d := newDemo(t, actFailover, "04")
+	beforeFailover(d, func(s *sale) {
+		for _, waiter := range s.pool.workers[firstWorker+1:] {
+			waiter.Hang()
+			resume := time.AfterFunc(delay, waiter.Resume)
+			s.scope.Cleanup(func() { resume.Stop() })
+		}
+	})
+
+	result := requireDocumentedOutcome(t, d)[0]
+
+	require.Greater(t, result.Duration, delay, "the waiters were not delayed")
+}
 
 // A restart with persistence preserves mutual exclusion.
 func TestRestarts(t *testing.T) { testAct(t, actRestarts, "03", "07") }

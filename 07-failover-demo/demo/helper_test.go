@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"flag"
 	"os"
 	"strings"
@@ -58,6 +59,14 @@ func requireDocumentedOutcome(t *testing.T, d *demo) []saleResult {
 	require.Len(t, sales, len(d.acts)*len(d.locks))
 	require.NoError(t, results{Sales: sales}.check(), d.log.transcript.String())
 	return sales
+}
+
+// beforeFailover makes a demo of act 2 call f when it is about to kill the primary.
+func beforeFailover(d *demo, f func(*sale)) {
+	d.acts[0].inject = func(ctx context.Context, s *sale) error {
+		d.log.out = onOutput{text: "failing over", call: func() { f(s) }}
+		return failOver(ctx, s)
+	}
 }
 
 // onOutput is a writer that calls a function when it sees a text.

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
@@ -122,7 +123,11 @@ func TestMetricsDistinguishTheActs(t *testing.T) {
 				t.Skip("slow under the race detector; act 2 runs the same code")
 			}
 			t.Parallel()
-			_, got := runAndScrape(t, newDemo(t, act, "04"))
+			d := newDemo(t, act, "04")
+			if act == actFailover {
+				beforeFailover(d, func(s *sale) { crashAndAwaitDisconnect(t, s) })
+			}
+			_, got := runAndScrape(t, d)
 			counts := map[string]int{
 				disconnect: got.sum("commands_total", "outcome", "no_connection"),
 				notRenewed: got.sum("leases_lost_total", "cause", "not_renewed"),
@@ -138,6 +143,21 @@ func TestMetricsDistinguishTheActs(t *testing.T) {
 			}
 		})
 	}
+}
+
+// crashAndAwaitDisconnect makes the outage last until a worker has noticed it. Delayed workers
+// could otherwise miss all of it, and go straight to the new primary.
+func crashAndAwaitDisconnect(t *testing.T, s *sale) {
+	s.group.Primary.Crash()
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		gathered, err := s.metrics.Gather()
+		require.NoError(c, err)
+		got := families{}
+		for _, family := range gathered {
+			got[family.GetName()] = family
+		}
+		assert.Positive(c, got.sum("commands_total", "outcome", "no_connection"))
+	}, stallTimeout, 20*time.Millisecond)
 }
 
 // The parent keeps only the last snapshot, so an older one must never overtake a newer one.

@@ -18,6 +18,7 @@ type workerConfig struct {
 	Role          role
 	Lock          string
 	TTL           time.Duration
+	RenewEvery    time.Duration
 	ShopAddr      string
 	NodeAddrs     []string
 	SentinelAddrs []string // if set, they manage one more node, which comes first

@@ -83,6 +83,7 @@ func (s *sale) startServers(ctx context.Context) (workerConfig, error) {
 	config := workerConfig{
 		Lock:        s.lock.Dir,
 		TTL:         s.act.ttl,
+		RenewEvery:  s.act.renewEvery,
 		ShopAddr:    startNode(s.scope, s.embedded).Addr(),
 		SendMetrics: s.metricsAddr != "",
 	}

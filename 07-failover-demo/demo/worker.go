@@ -98,7 +98,7 @@ func (w *worker) connect(ctx context.Context) error {
 		_ = rdb.Ping(ctx).Err()
 		rdb.AddHook(m.Hook(fmt.Sprintf("node-%d", i+1)))
 	}
-	locker, err := l.Open(nodes, locks.Options{})
+	locker, err := l.Open(nodes, locks.Options{RenewEvery: w.RenewEvery})
 	if err != nil {
 		return err
 	}
