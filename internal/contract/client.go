@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -39,6 +40,7 @@ func (t *fixture) newColdClient(name string, opts ...redisOption) *client {
 // newLocker returns a Locker with a single node. A quorum lock then has a quorum of one, and gets
 // chapter 04's request timeout so that the same cases apply to it.
 func (t *fixture) newLocker(rdb redis.UniversalClient, o locks.Options) locks.Locker {
+	o.RequestTimeout = cmp.Or(o.RequestTimeout, t.requestTimeout)
 	if usesQuorum(t.Chapter) && o.RequestTimeout == 0 {
 		o.RequestTimeout = time.Second
 	}

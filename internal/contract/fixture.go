@@ -32,9 +32,10 @@ const (
 // because some are expected (see knownFlaws).
 type fixture struct {
 	locks.Chapter
-	server        server
-	world         *sim.World // nil in real time
-	timeoutFactor int
+	server         server
+	world          *sim.World // nil in real time
+	timeoutFactor  int
+	requestTimeout time.Duration // of new lockers; 0 keeps the lock's default
 
 	mu       sync.Mutex
 	failures []string

@@ -221,6 +221,7 @@ var releaseOutcomeCases = []testCase{
 		description: "If the TTL elapsed before Unlock, a lost reply does not turn the loss into " +
 			"a success.",
 		run: func(t *fixture) {
+			t.requestTimeout = 0 // a longer one would not fit in the TTL
 			a := t.newClient("A")
 			lock, err := a.TryLock(ctx, key, max(50*time.Millisecond, t.minTTL()))
 			require.NoError(t, err)

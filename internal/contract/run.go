@@ -4,6 +4,7 @@ import (
 	"flag"
 	"sync"
 	"testing"
+	"time"
 
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
@@ -110,12 +111,13 @@ func RunOnRealRedis(t *testing.T, ch locks.Chapter) {
 	wg.Wait()
 }
 
-// runOnServer runs one case in real time. Its deadlines grow to suit a busy machine, yet one of
-// 150 ms stays below the one-second request timeout.
+// runOnServer runs one case in real time. Its deadlines and the request timeout grow to suit a
+// busy machine. A deadline of 150 ms grows to 900 ms, which is still below the request timeout.
 func runOnServer(t *testing.T, ch locks.Chapter, c testCase, server *redistest.Server) result {
 	f := newFixture(ch, resetServer(t, server))
 	defer f.stopWatchdogs()
 	f.timeoutFactor = 6
+	f.requestTimeout = 3 * time.Second
 	return f.run(c)
 }
 
