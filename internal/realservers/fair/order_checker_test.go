@@ -24,7 +24,9 @@ var callName = regexp.MustCompile(`call-\d+-\d+`)
 // orderChecker verifies FIFO order from the output of MONITOR.
 type orderChecker struct {
 	caller     string // whose command or script is running
+	previous   string // the last command
 	waiters    map[string]*queuedCall
+	finished   map[string]bool // the calls that have returned a lock
 	checked    int
 	violations []string
 }
@@ -42,7 +44,7 @@ func startOrderChecker(t *testing.T, server *redistest.Server) (stop func() *ord
 	_, err = fmt.Fprint(conn, "MONITOR\r\n")
 	require.NoError(t, err)
 
-	c := &orderChecker{waiters: map[string]*queuedCall{}}
+	c := &orderChecker{waiters: map[string]*queuedCall{}, finished: map[string]bool{}}
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for lines := bufio.NewScanner(conn); lines.Scan(); {
@@ -63,6 +65,13 @@ func (c *orderChecker) observe(line string) {
 	if err != nil {
 		return // MONITOR's own reply
 	}
+	// The acquire script reads the key only if its SET has failed. Otherwise the caller has left
+	// the queue, and joins it again if the reply times out.
+	if strings.Contains(c.previous, `"SET" "lock:`) && !strings.Contains(command, `"GET" "lock:`) {
+		c.acquired(now)
+	}
+	c.previous = command
+
 	if !strings.HasPrefix(command, "[0 lua]") {
 		c.caller = callName.FindString(command)
 	}
@@ -70,7 +79,8 @@ func (c *orderChecker) observe(line string) {
 	case strings.Contains(command, `"HSET" "places:`):
 		c.queued(now)
 	case strings.Contains(command, `"set" "marker"`):
-		c.entered(now)
+		// The caller has stopped waiting, even if an attempt that timed out queues it again.
+		c.finished[c.caller] = true
 	}
 }
 
@@ -84,8 +94,8 @@ func (c *orderChecker) queued(now time.Duration) {
 	call.lastSeen = now
 }
 
-// entered checks that the caller, which now holds the lock, has overtaken no live waiter.
-func (c *orderChecker) entered(now time.Duration) {
+// acquired checks that the caller, which now holds the lock, has overtaken no live waiter.
+func (c *orderChecker) acquired(now time.Duration) {
 	holder, known := c.waiters[c.caller]
 	delete(c.waiters, c.caller)
 	if !known || holder.wasPaused {
@@ -93,7 +103,8 @@ func (c *orderChecker) entered(now time.Duration) {
 	}
 	c.checked++
 	for name, other := range c.waiters {
-		if other.arrived < holder.arrived && now-other.lastSeen < maxSilence {
+		waiting := !c.finished[name] && now-other.lastSeen < maxSilence
+		if waiting && other.arrived < holder.arrived {
 			c.violations = append(c.violations, c.caller+" overtook "+name)
 		}
 	}
