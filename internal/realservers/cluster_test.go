@@ -16,7 +16,7 @@ func TestCounterSharesItsLocksSlot(t *testing.T) {
 	t.Parallel()
 	rdb := redistest.StartCluster(t).Primary.Client(t)
 	locker, err := failover.New([]redis.UniversalClient{rdb},
-		failover.WithRequestTimeout(ttl/3)) // enough for a busy machine
+		failover.WithRequestTimeout(requestTimeout))
 	require.NoError(t, err)
 	for _, name := range []string{
 		"order:1", "{order}:1", "order:{1}", "{}order", "order{}", "a}b", "}{a}", "{a}{b}",

@@ -38,7 +38,7 @@ func TestCallsReturnWhenRedisHangs(t *testing.T) {
 func testHungServer(t *testing.T, wantErr error, newContext func() context.Context) {
 	server := redistest.Start(t)
 	admin := server.Client(t)
-	locker := watchdog.New(server.Client(t))
+	locker := watchdog.New(server.Client(t), watchdog.WithRequestTimeout(requestTimeout))
 	released, err := locker.TryLock(ctx, "released", ttl)
 	require.NoError(t, err)
 	kept, err := locker.TryLock(ctx, "kept", ttl)

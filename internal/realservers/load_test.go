@@ -28,7 +28,8 @@ func TestWaitersLeaveTheHolderAConnection(t *testing.T) {
 	server := redistest.Start(t)
 	rdb := redis.NewClient(&redis.Options{Addr: server.Addr(), PoolSize: 2})
 	defer func() { require.NoError(t, rdb.Close()) }()
-	locker := watchdog.New(rdb, watchdog.WithRenewEvery(interval))
+	locker := watchdog.New(rdb, watchdog.WithRenewEvery(interval),
+		watchdog.WithRequestTimeout(3*time.Second))
 	lock, err := locker.TryLock(ctx, "order:1", ttl)
 	require.NoError(t, err)
 	var waiters sync.WaitGroup

@@ -18,7 +18,8 @@ import (
 func TestEvictedLockIsLost(t *testing.T) {
 	server := redistest.Start(t, "--maxmemory-policy", "volatile-ttl")
 	admin := server.Client(t)
-	locker := watchdog.New(admin, watchdog.WithRenewEvery(100*time.Millisecond))
+	locker := watchdog.New(admin, watchdog.WithRenewEvery(100*time.Millisecond),
+		watchdog.WithRequestTimeout(requestTimeout))
 	lock, err := locker.TryLock(ctx, "order:1", time.Minute)
 	require.NoError(t, err)
 	require.NoError(t, admin.ConfigSet(ctx, "maxmemory", "1").Err()) // memory is now full
@@ -38,7 +39,7 @@ func TestReentrantReleaseWorksWithoutMemory(t *testing.T) {
 	server := redistest.Start(t)
 	rdb := server.Client(t)
 	ownerCtx := reentrant.WithOwner(ctx)
-	locker := reentrant.New(rdb)
+	locker := reentrant.New(rdb, reentrant.WithRequestTimeout(requestTimeout))
 	var held []*reentrant.Lock
 	for range 3 {
 		lock, err := locker.TryLock(ownerCtx, "order:1", ttl)

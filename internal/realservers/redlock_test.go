@@ -18,10 +18,10 @@ import (
 	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/testenv"
 )
 
-// fiveNodes is a Redlock on five servers. Its request timeout of two seconds is enough for a busy
-// machine.
+// fiveNodes is a Redlock on five servers.
 type fiveNodes struct {
 	*redlock.Locker
 	servers []*redistest.Server
@@ -44,7 +44,7 @@ func (f *fiveNodes) newLocker(t *testing.T) *redlock.Locker {
 	for _, server := range f.servers {
 		nodes = append(nodes, server.Client(t))
 	}
-	locker, err := redlock.New(nodes, redlock.WithRequestTimeout(2*time.Second))
+	locker, err := redlock.New(nodes, redlock.WithRequestTimeout(requestTimeout))
 	require.NoError(t, err)
 	return locker
 }
@@ -154,7 +154,7 @@ func TestRedlockSimultaneousAcquires(t *testing.T) {
 					lock, err = locker.Lock(roundCtx, "order:1", ttl)
 				}
 				if assert.NoError(t, err) {
-					assert.NoError(t, lock.Unlock(ctx))
+					assert.NoError(t, unlockDespiteAStall(roundCtx, lock))
 				}
 			})
 		}
@@ -166,4 +166,17 @@ func TestRedlockSimultaneousAcquires(t *testing.T) {
 		}
 	}
 	awaitEmpty(t, f.servers...)
+}
+
+// unlockDespiteAStall repeats an Unlock that times out, because no option extends its two seconds.
+func unlockDespiteAStall(ctx context.Context, lock *redlock.Lock) error {
+	calls := 0
+	return testenv.RetryTimeouts(ctx, testenv.UnlockTimeout, func() error {
+		calls++
+		err := lock.Unlock(ctx)
+		if calls > 1 && errors.Is(err, redlock.ErrReleaseUnconfirmed) {
+			return nil // the send that timed out was executed
+		}
+		return err
+	})
 }

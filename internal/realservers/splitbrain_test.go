@@ -55,7 +55,8 @@ func TestMinReplicasOnlyShortensSplitBrain(t *testing.T) {
 
 	// The new primary was the only replica, and has none of its own.
 	require.NoError(t, group.Replica.Client(t).ConfigSet(ctx, "min-replicas-to-write", "1").Err())
-	_, err = reentrant.New(majority).TryLock(ctx, "order:2", time.Minute)
+	timeout := reentrant.WithRequestTimeout(3 * time.Second) // TryLock retries for all of it
+	_, err = reentrant.New(majority, timeout).TryLock(ctx, "order:2", time.Minute)
 	require.ErrorContains(t, err, "NOREPLICAS", "the setting also blocks the new primary")
 }
 

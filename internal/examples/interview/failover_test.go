@@ -23,7 +23,8 @@ const (
 func TestPlannedFailoverWhileTheLockIsHeld(t *testing.T) {
 	ctx := t.Context()
 	group := redistest.StartGroup(t)
-	a, b := watchdog.New(group.Client(t)), watchdog.New(group.Client(t))
+	timeout := watchdog.WithRequestTimeout(10 * time.Second) // for a busy machine
+	a, b := watchdog.New(group.Client(t), timeout), watchdog.New(group.Client(t), timeout)
 	replica := group.Replica.Client(t)
 	held, err := a.Lock(ctx, "order:1", 30*time.Second)
 	require.NoError(t, err)

@@ -2,6 +2,7 @@ package fair_test
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -10,6 +11,9 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/04-watchdog/fair"
+	watchdog "example.com/redislock/04-watchdog/production"
 )
 
 type unlocker interface{ Unlock(context.Context) error }
@@ -63,7 +67,23 @@ func holdBriefly[K unlocker](t *testing.T, l locker[K], holders *atomic.Int32) {
 	assert.EqualValues(t, 1, holders.Add(1), "mutual exclusion was violated")
 	time.Sleep(time.Millisecond)
 	holders.Add(-1)
-	assert.NoError(t, lock.Unlock(ctx))
+	assert.NoError(t, unlockUnderLoad(ctx, lock))
+}
+
+// unlockUnderLoad repeats an Unlock that times out. No option extends its two seconds, which are
+// too few if the machine stalls, or if thousands of commands wait for a connection.
+func unlockUnderLoad(ctx context.Context, lock unlocker) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	err := lock.Unlock(ctx)
+	for errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+		err = lock.Unlock(ctx)
+		if errors.Is(err, fair.ErrReleaseUnconfirmed) ||
+			errors.Is(err, watchdog.ErrReleaseUnconfirmed) {
+			return nil // the send that timed out was executed
+		}
+	}
+	return err
 }
 
 func awaitQueueLength(t *testing.T, admin *redis.Client, n int64) {

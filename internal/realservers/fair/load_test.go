@@ -1,7 +1,6 @@
 package fair_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"sync"
@@ -75,20 +74,4 @@ func assertNoFailures(t *testing.T, failures <-chan error) {
 		first = append(first, <-failures)
 	}
 	assert.NoError(t, errors.Join(first...), "%d waiters failed", count)
-}
-
-// unlockUnderLoad repeats an Unlock that times out. With thousands of commands waiting for a
-// connection, a busy machine needs more than its two seconds.
-func unlockUnderLoad(ctx context.Context, lock *fair.Lock) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
-	defer cancel()
-	for {
-		err := lock.Unlock(ctx)
-		if errors.Is(err, fair.ErrReleaseUnconfirmed) {
-			return nil // the send that timed out was executed
-		}
-		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
-			return err
-		}
-	}
 }

@@ -75,7 +75,7 @@ func TestWaiterWithoutPubSubPermissionPolls(t *testing.T) {
 	wg.Go(func() { next, waitErr = fair.New(app).Lock(t.Context(), lockName, ttl) })
 	awaitQueueLength(t, admin, 1)
 	require.NoError(t, held.Unlock(ctx))
-	_, err := fair.New(admin).TryLock(ctx, lockName, ttl)
+	_, err := fair.New(admin, fair.WithRequestTimeout(ttl/3)).TryLock(ctx, lockName, ttl)
 	require.ErrorIs(t, err, fair.ErrNotAcquired, "a newcomer must not overtake")
 	wg.Wait()
 	require.NoError(t, waitErr)
