@@ -11,9 +11,7 @@ import (
 )
 
 func TestQueueWorksOnACluster(t *testing.T) {
-	cluster := redistest.StartCluster(t)
-	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{cluster.Primary.Addr()}})
-	defer rdb.Close()
+	cluster, rdb := startCluster(t)
 	locker := fair.New(rdb)
 
 	t.Run("the queue is in the lock's slot", func(t *testing.T) {
@@ -33,4 +31,11 @@ func TestQueueWorksOnACluster(t *testing.T) {
 		cluster.BeginMigration(lockKey)
 		require.NoError(t, held.Unlock(ctx))
 	})
+}
+
+func startCluster(t *testing.T) (*redistest.Cluster, *redis.ClusterClient) {
+	cluster := redistest.StartCluster(t)
+	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{cluster.Primary.Addr()}})
+	t.Cleanup(func() { _ = rdb.Close() })
+	return cluster, rdb
 }

@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	lockName = "order:1"
-	lockKey  = "lock:order:1"
-	queueKey = "queue:{lock:order:1}"
-	ttl      = 30 * time.Second
+	lockName   = "order:1"
+	lockKey    = "lock:order:1"
+	queueKey   = "queue:{lock:order:1}"
+	entriesKey = "places:{lock:order:1}"
+	ttl        = 30 * time.Second
 
 	// With default options, a waiter retries within maxBackoff, which renews its queue entry.
 	maxBackoff = 500 * time.Millisecond
