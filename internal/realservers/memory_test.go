@@ -39,7 +39,7 @@ func TestReentrantReleaseWorksWithoutMemory(t *testing.T) {
 	server := redistest.Start(t)
 	rdb := server.Client(t)
 	ownerCtx := reentrant.WithOwner(ctx)
-	locker := reentrant.New(rdb, reentrant.WithRequestTimeout(requestTimeout))
+	locker := newReentrant(rdb)
 	var held []*reentrant.Lock
 	for range 3 {
 		lock, err := locker.TryLock(ownerCtx, "order:1", ttl)
@@ -70,5 +70,21 @@ func TestReentrantReleaseWorksWithoutMemory(t *testing.T) {
 	}
 	require.NoError(t, outer.Unlock(ctx))
 	require.ErrorIs(t, outer.Unlock(ctx), reentrant.ErrNotHeld)
+	require.Zero(t, rdb.Exists(ctx, lockKey).Val())
+}
+
+func TestReentrantReleaseWorksWithoutMemoryOrATTL(t *testing.T) {
+	rdb := redistest.Start(t).Client(t)
+	ownerCtx := reentrant.WithOwner(ctx)
+	locker := newReentrant(rdb)
+	outer, err := locker.TryLock(ownerCtx, "order:1", time.Hour)
+	require.NoError(t, err)
+	inner, err := locker.TryLock(ownerCtx, "order:1", time.Hour)
+	require.NoError(t, err)
+	require.NoError(t, rdb.Persist(ctx, lockKey).Err())
+	require.NoError(t, rdb.ConfigSet(ctx, "maxmemory", "1").Err())
+
+	require.NoError(t, inner.Unlock(ctx))
+	require.NoError(t, outer.Unlock(ctx))
 	require.Zero(t, rdb.Exists(ctx, lockKey).Val())
 }
