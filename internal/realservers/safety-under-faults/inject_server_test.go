@@ -65,6 +65,7 @@ func migrateSlots(t *testing.T, topo *topology, all workloads) {
 	source := topo.cluster.Primary.Client(t)
 	redirected := func() bool { return redistest.Info(source, "errorstat_ASK") != "" }
 	require.Eventually(t, redirected, waitTimeout, pollInterval, "no client was redirected")
+	all.each((*workload).awaitNesting)
 	time.Sleep(outage)
 	for _, w := range all {
 		require.Positive(t, topo.cluster.FinishMigration(w.key()), "%s: no key moved", w.name)

@@ -52,7 +52,8 @@ func TestMain(m *testing.M) {
 // Clients increment a counter under the lock while a fault is injected. No update is lost, fencing
 // tokens increase, and every client makes progress. A held lock stays held, with the recommended
 // settings and, as long as a healthy primary is within their reach, with go-redis's defaults. With
-// a silent connection, a failing proxy or a slow node, a production lock leaves no key behind.
+// a silent connection, a failing proxy or a slow node, a production lock leaves no key behind. The
+// owner of a reentrant lock keeps nesting it, and the outer hold survives.
 // Covers C1, C2, C3, C11, C12, F3 in docs/faults.md.
 func TestLocksStaySafe(t *testing.T) {
 	needManagedServers(t)
@@ -82,6 +83,7 @@ func testFault(t *testing.T, topo *topology, fault fault) {
 	all.awaitProgress(5)
 
 	all.each(func(w *workload) {
+		w.awaitNesting()
 		w.verifyClients()
 		w.verifyQuietHolders(fault, injected)
 	})

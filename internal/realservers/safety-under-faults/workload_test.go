@@ -58,6 +58,7 @@ type workload struct {
 	holders   atomic.Int64 // clients in the critical section
 	overlaps  atomic.Int64
 	lastFence atomic.Int64
+	nestings  atomic.Int64 // nested holds of longHeld that have been released
 }
 
 // client stands for one process: it has its own Locker and connections.
@@ -76,15 +77,22 @@ func startWorkload(t *testing.T, ch locks.Chapter, topo *topology) *workload {
 	if ch.IsSmall {
 		timeout = testenv.NodeTimeout
 	}
+	ownerCtx := t.Context()
+	if ch.WithOwner != nil {
+		ownerCtx = ch.WithOwner(ownerCtx)
+	}
 	err := testenv.RetryTimeouts(t.Context(), timeout, func() (err error) {
 		name := w.newLongHeldName() // An attempt that times out can leave its key behind.
-		w.longHeld, err = w.clients[0].locker.TryLock(t.Context(), name, endlessTTL)
+		w.longHeld, err = w.clients[0].locker.TryLock(ownerCtx, name, endlessTTL)
 		return err
 	})
 	require.NoError(t, err, w.name)
 
 	for _, c := range w.clients {
 		w.running.Go(func() { w.run(t.Context(), c) })
+	}
+	if ch.IsReentrant {
+		w.running.Go(func() { w.keepNesting(ownerCtx) })
 	}
 	t.Cleanup(w.running.Wait)
 	return w
