@@ -3,7 +3,6 @@ package contract
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -70,18 +69,13 @@ func (c *client) loseAllReplies(m resp.Match) (restore func()) {
 	return func() { restored.Store(true) }
 }
 
-// failUpstream lets Redis execute the next n matching commands, and replaces their replies with a
-// proxy's error.
-func (c *client) failUpstream(m resp.Match, n int32) {
-	var failed atomic.Int32
+// replaceNextReply sends the next matching command, and returns an error reply whatever its result.
+func (c *client) replaceNextReply(m resp.Match, reply string) {
+	isNext := nthMatch(m, 1)
 	c.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-		var args []string
-		for _, arg := range cmd.Args() {
-			args = append(args, fmt.Sprint(arg))
-		}
 		err := next(ctx, cmd)
-		if m(args) && failed.Add(1) <= n {
-			return errorReply(replyUpstreamFailure)
+		if isNext(sim.Args(cmd)) {
+			return errorReply(reply)
 		}
 		return err
 	})
