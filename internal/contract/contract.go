@@ -30,8 +30,8 @@ import (
 var (
 	// commonCases apply to every lock.
 	commonCases = slices.Concat(acquireCases, waitCases, maxWaitCases, releaseCases,
-		releaseOutcomeCases, releaseRetryCases, doCases, outageCases, hookCases, inputCases,
-		loadCases(quickLoad), deadShardCases(quickLoad.outage))
+		releaseOutcomeCases, releaseRetryCases, doCases, outageCases, redirectCases, hookCases,
+		inputCases, loadCases(quickLoad), deadShardCases(quickLoad.outage))
 
 	// watchdogCases apply to the locks that renew their lease.
 	watchdogCases = slices.Concat(renewalCases, deadlineCases, extendCases, renewalUnlockCases,
