@@ -42,7 +42,8 @@
 //     longer. With a slower Redis or an overloaded process, the holder loses the lock. A short
 //     [WithRenewEvery] shortens that wait.
 //   - A lock that is never released is renewed forever, unless [WithMaxHold] is set.
-//   - A failover to a replica that has not received the key loses the lock.
+//   - A failover to a replica that has not received the key loses the lock. If the replica has
+//     missed an Extend to a longer TTL, the key can expire while the lock's context is still valid.
 //   - The lock is not reentrant: a nested Lock of the same name waits for itself.
 //   - Locks without a queue on the same key are excluded, but can overtake the waiters. The order
 //     is also lost when Redis loses its data, and can be during a slot migration.

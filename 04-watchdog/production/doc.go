@@ -35,7 +35,8 @@
 //     longer. With a slower Redis or an overloaded process, the holder loses the lock. A short
 //     [WithRenewEvery] shortens that wait.
 //   - A lock that is never released is renewed forever, unless [WithMaxHold] is set.
-//   - A failover to a replica that has not received the key loses the lock.
+//   - A failover to a replica that has not received the key loses the lock. If the replica has
+//     missed an Extend to a longer TTL, the key can expire while the lock's context is still valid.
 //   - The lock is not reentrant: a nested Lock of the same name waits for itself.
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
 //     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback

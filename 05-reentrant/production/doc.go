@@ -41,7 +41,8 @@
 //     longer. With a slower Redis or an overloaded process, the holder loses the lock. A short
 //     [WithRenewEvery] shortens that wait.
 //   - A lock that is never released is renewed forever, unless [WithMaxHold] is set.
-//   - A failover to a replica that has not received the key loses the lock.
+//   - A failover to a replica that has not received the key loses the lock. If the replica has
+//     missed an Extend to a longer TTL, the key can expire while the lock's context is still valid.
 //   - Goroutines that share an owner do not exclude each other.
 //   - A nested acquisition's longer TTL stays on the key until the outer lease is renewed.
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the

@@ -44,8 +44,8 @@
 //   - A node that restarts without its data, or whose clock jumps ahead, can vote twice. Keep a
 //     restarted node out of service for the longest TTL.
 //   - Renewals do not recreate a missing key, so a lock is lost when a majority of the nodes have
-//     each lost or missed it, even at different times. Only an outage shorter than a third of the
-//     TTL is certain not to cost a node its key.
+//     each lost or missed it, even at different times. An outage can cost a node its key if it
+//     lasts at least a third of the TTL, or if the node misses an Extend to a longer TTL.
 //   - The winner of a contended lock may have a bare majority, and then tolerates no failure of
 //     those nodes for as long as it holds the lock.
 //   - After a split vote, an attempt gives the remaining nodes 500 ms to reply. A slower node
