@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/mod/semver"
 
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/internal/redistest"
@@ -42,7 +43,8 @@ func TestBatchKeepsAnOldRedirect(t *testing.T) {
 	lock, err := locker.TryLock(ctx, "order:1", time.Hour)
 
 	require.True(t, broken.Load(), "no connection was broken")
-	if redis.Version() <= "9.24.1" { // A later version may report the broken connection instead.
+	// A later go-redis may report the broken connection instead.
+	if semver.Compare("v"+redis.Version(), "v9.24.1") <= 0 {
 		require.ErrorContains(t, err, "ASK ")
 	}
 	if err == nil {
