@@ -47,7 +47,7 @@
 //   - The lock is not reentrant: a nested Lock of the same name waits for itself.
 //   - Locks without a queue on the same key are excluded, but can overtake the waiters. The order
 //     is also lost when Redis loses its data, and can be during a slot migration.
-//   - A waiter goes to the back of the queue if it cannot reach Redis for the TTL of its entry (see
+//   - A waiter can lose its position if it cannot reach Redis for the TTL of its entry (see
 //     [WithBackoff]), or if the reply that grants it the lock misses the request timeout.
 //   - While its slot migrates, TryLock can fail with TRYAGAIN, and Lock takes one attempt longer.
 //   - Without permission for pub/sub, or with a Ring client, waiters may have to rely on polling.

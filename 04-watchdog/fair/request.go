@@ -20,7 +20,7 @@ type request struct {
 	slotMigrating   bool   // a slot migration blocked the previous send
 
 	sentAt     time.Time      // Redis cannot have executed the script before this time
-	mayHaveRun bool           // some send got no reply: Redis may have executed it, or still may
+	mayHaveRun bool           // a send's outcome is unknown: Redis may have run it, or still may
 	inFlight   sync.WaitGroup // sends that go-redis has not finished, including abandoned ones
 }
 

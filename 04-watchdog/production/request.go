@@ -17,7 +17,7 @@ type request struct {
 	args   []any
 
 	sentAt     time.Time      // Redis cannot have executed the script before this time
-	mayHaveRun bool           // some send got no reply: Redis may have executed it, or still may
+	mayHaveRun bool           // a send's outcome is unknown: Redis may have run it, or still may
 	inFlight   sync.WaitGroup // sends that go-redis has not finished, including abandoned ones
 }
 

@@ -50,8 +50,7 @@ func TestNestedRollbackDuringAMigration(t *testing.T) {
 	nestedCtx, cancel := context.WithCancel(f.ownerCtx)
 	defer cancel()
 	rolledBack := make(chan error, 1)
-	rdb := newClusterClient(t, f.source)
-	rdb.AddHook(sim.HookFunc(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+	cancelAfterAcquire := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 		err := next(ctx, cmd)
 		switch args := sim.Args(cmd); {
 		case resp.Acquires(args):
@@ -62,7 +61,9 @@ func TestNestedRollbackDuringAMigration(t *testing.T) {
 			rolledBack <- err
 		}
 		return err
-	}))
+	}
+	rdb := newClusterClient(t, f.source)
+	rdb.AddHook(sim.HookFunc(cancelAfterAcquire))
 
 	_, err := newReentrant(rdb).TryLock(nestedCtx, "order:1", time.Hour)
 	require.ErrorIs(t, err, context.Canceled)

@@ -23,8 +23,8 @@ func (w *workload) verifyClients() {
 	defer cancel()
 	assert.True(w.t, w.isHeld(ctx, w.longHeld.Key()), "%s: the long-held lock is lost", w.name)
 	err := w.unlock(ctx, w.longHeld)
-	// A small lock reports a loss if it has had to release twice. But a reentrant one has no other
-	// proof, because a leftover nested hold would keep the lock busy without the outer one.
+	// A small lock reports a loss if it has had to release twice. Check a reentrant one anyway: a
+	// leftover nested hold keeps the lock busy, so only Unlock shows that the outer one survived.
 	if !w.chapter.IsSmall || w.chapter.IsReentrant {
 		assert.NoError(w.t, err, "%s: the long-held lock", w.name)
 	}
