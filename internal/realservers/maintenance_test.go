@@ -1,7 +1,9 @@
 package realservers_test
 
 import (
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -44,6 +46,52 @@ func TestEnablingAppendOnlyKeepsTheData(t *testing.T) {
 	require.NoError(t, err)
 	assert.Greater(t, locks.FenceOf(next), locks.FenceOf(held))
 	assert.NoError(t, next.Unlock(ctx))
+}
+
+// This follows the check that opens "Planned failovers" in docs/production.md.
+func TestFailoverCheckWaitsForALoadingReplica(t *testing.T) {
+	redistest.NeedVersion(t, "7", "loading-process-events-interval-bytes")
+	t.Parallel()
+	// With a disk-based sync, every version lists a replica as online while it loads.
+	server := redistest.Start(t, "--repl-diskless-sync", "no", "--rdbcompression", "no")
+	primary := server.Client(t)
+	const fill = `for key = 1, 10000 do redis.call('SET', key, ARGV[1]) end return 1`
+	require.NoError(t, primary.Eval(ctx, fill, nil, make([]byte, 1024)).Err())
+
+	// At 0.1 s per key, the load outlasts every wait. The replica serves commands between keys.
+	args := append(server.ReplicaOf(),
+		"--key-load-delay", "100000", "--loading-process-events-interval-bytes", "1024")
+	replica := redistest.Start(t, args...).Client(t)
+	require.Eventually(t, func() bool {
+		return redistest.Info(replica, "loading") == "1" &&
+			strings.Contains(redistest.Info(primary, "slave0"), "state=online,offset=0,lag=0")
+	}, waitTimeout, pollInterval)
+	_, _, err := watchdog.Acquire(ctx, primary, lockKey, "A", time.Hour)
+	require.NoError(t, err)
+
+	// Under writes, a replica reaches an earlier offset of the primary, but rarely the current one.
+	var writer sync.WaitGroup
+	t.Cleanup(writer.Wait)
+	writer.Go(func() {
+		for t.Context().Err() == nil {
+			assert.NoError(t, primary.Incr(ctx, "orders").Err())
+			time.Sleep(pollInterval)
+		}
+	})
+
+	check := func() bool {
+		noted, err := strconv.Atoi(redistest.Info(primary, "master_repl_offset"))
+		assert.NoError(t, err)
+		time.Sleep(2 * time.Second) // a replica reports its offset once a second
+		_, rest, online := strings.Cut(redistest.Info(primary, "slave0"), "state=online,offset=")
+		digits, _, _ := strings.Cut(rest, ",")
+		offset, err := strconv.Atoi(digits)
+		return online && assert.NoError(t, err) && offset >= noted
+	}
+	require.False(t, check(), "the check fails while the replica is loading")
+	require.NoError(t, replica.ConfigSet(ctx, "key-load-delay", "0").Err())
+	require.Eventually(t, check, waitTimeout, pollInterval, "the check passes after the load")
+	assert.Equal(t, "A", replica.Get(ctx, lockKey).Val(), "the replica has the lock")
 }
 
 // This follows "Planned failovers" in docs/production.md, with a replica that lacks the lock when
