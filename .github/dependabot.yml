@@ -7,8 +7,6 @@ updates:
     groups:
       libraries:
         patterns: ['*']
-    ignore:
-      - dependency-name: github.com/redis/go-redis/v9 # pinned on purpose; see go.mod
   - package-ecosystem: github-actions
     directory: /
     schedule:

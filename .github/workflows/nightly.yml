@@ -35,7 +35,7 @@ jobs:
           ROUNDS: 3
           REDISLOCK_LONG: 1
           REDISLOCK_REQUIRE_HISTORY: 1
-          GO_REDIS_NEWEST: latest
+          GO_REDIS: latest
 
   vulnerabilities:
     runs-on: ubuntu-24.04

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/redistest"
 	"example.com/redislock/internal/resp"
 )
 
@@ -334,11 +333,8 @@ var deadlineCases = []testCase{
 		description: "An AsyncAutoPipeline client blocks when a reply is read, not when the " +
 			"command is sent. Done and the caller's deadline are still on time.",
 		run: func(t *fixture) {
-			if !redistest.HasAutoPipeline() {
-				return
-			}
 			a := t.newClient("A", func(o *redis.Options) { o.ReadTimeout = 20 * time.Second })
-			pipeliner, err := redistest.AsyncAutoPipeline(a.Redis())
+			pipeliner, err := a.Redis().AsyncAutoPipeline()
 			require.NoError(t, err)
 			a.locker = t.newLocker(pipeliner, locks.Options{})
 			lock, err := a.TryLock(ctx, key, 6*time.Second)

@@ -83,8 +83,8 @@ func TestCallsReturnWhenAClusterHangs(t *testing.T) {
 	require.NoError(t, err)
 	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{hung.Addr().String()}})
 	defer func() {
-		_ = hung.Close() // first, because in go-redis v9.19 Close waits for pending replies
 		require.NoError(t, rdb.Close())
+		_ = hung.Close()
 	}()
 	short, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()

@@ -65,9 +65,6 @@ func awaitEmpty(t *testing.T, servers ...*redistest.Server) {
 // An AsyncAutoPipeline client blocks when a reply is read, not when the command is sent. That must
 // not let a hung node hold up a chapter's lock.go.
 func TestSmallLocksTimeOutAnAsyncClient(t *testing.T) {
-	if !redistest.HasAutoPipeline() {
-		t.Skip("this version of go-redis has no auto-pipelining")
-	}
 	t.Parallel()
 	var servers []*redistest.Server
 	var nodes []redis.UniversalClient
@@ -75,7 +72,7 @@ func TestSmallLocksTimeOutAnAsyncClient(t *testing.T) {
 		server := redistest.Start(t)
 		rdb := redis.NewClient(&redis.Options{Addr: server.Addr(), ReadTimeout: time.Hour})
 		t.Cleanup(func() { _ = rdb.Close() })
-		pipeliner, err := redistest.AsyncAutoPipeline(rdb)
+		pipeliner, err := rdb.AsyncAutoPipeline()
 		require.NoError(t, err)
 		servers = append(servers, server)
 		nodes = append(nodes, pipeliner)

@@ -65,16 +65,8 @@ func (g *Group) Options() *redis.FailoverOptions {
 
 // Client returns a new client with those options. It is closed when the test ends.
 func (g *Group) Client(t T) *redis.Client {
-	// In go-redis v9.22, a background dial can reconnect to a Sentinel after Close, which leaks
-	// goroutines. So refuse new connections first.
-	open, refuse := context.WithCancel(context.Background())
-	opts := g.Options()
-	opts.OnConnect = func(context.Context, *redis.Conn) error { return open.Err() }
-	c := redis.NewFailoverClient(opts)
-	t.Cleanup(func() {
-		refuse()
-		_ = c.Close()
-	})
+	c := redis.NewFailoverClient(g.Options())
+	t.Cleanup(func() { _ = c.Close() })
 	return c
 }
 

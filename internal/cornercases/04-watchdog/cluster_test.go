@@ -25,9 +25,6 @@ func TestClusterFailoverNeedsFrequentSlotReloads(t *testing.T) {
 		"recommended reload": {configure: production.ConfigureCluster},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if tt.wantLost && redis.Version() < "9.22" {
-				t.Skip("this version of go-redis reloads every 10 seconds")
-			}
 			timeline.Run(t, func(w *sim.World) {
 				old, promoted := w.AddNode("old"), w.AddNode("promoted")
 				// These addresses only label the simulated nodes and are never dialled.

@@ -70,7 +70,6 @@ func TestRenewalNeedsASpareConnection(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
 				a := w.AddClient("A", w.AddNode("Redis"), func(o *redis.Options) {
 					o.PoolSize = tt.poolSize
-					o.ReadTimeout = 5 * time.Second // the default since v9.22
 				})
 				lock, err := watchdog.New(a.Redis()).TryLock(ctx, "order:1", 6*time.Second)
 				require.NoError(w, err)

@@ -230,9 +230,6 @@ func TestPartitionProlongsTheAcquire(t *testing.T) {
 		}
 	}
 	withFiveDials, withOneDial := 25*time.Second, 5*time.Second
-	if beforeV924 { // Each of the command's four attempts dials again.
-		withFiveDials, withOneDial = 101*time.Second, 20*time.Second
-	}
 	t.Run("defaults", func(t *testing.T) {
 		forEach(t, chapters(3, 5), takes(time.Hour, withFiveDials))
 	})
@@ -320,11 +317,8 @@ func TestLockWithoutRetriesIsFragile(t *testing.T) {
 			time.AfterFunc(time.Millisecond, func() { f.silence(resp.Acquires, 1) })
 			err := f.Do(f.timeout(time.Second), name, ttl, f.mustNotRun)
 			assert.ErrorIs(f, err, os.ErrDeadlineExceeded)
-			if beforeV924 {
-				assert.NotErrorIs(f, err, f.chapter.ErrNotAcquired)
-			} else { // It is ErrBusy too, unless the socket's timer fires before the context's.
-				assert.ErrorIs(f, err, context.DeadlineExceeded)
-			}
+			// It is ErrBusy too, unless the socket's timer fires before the context's.
+			assert.ErrorIs(f, err, context.DeadlineExceeded)
 		}, noRetries, contextTimeoutEnabled)
 	})
 }

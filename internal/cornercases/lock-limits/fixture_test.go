@@ -1,5 +1,5 @@
 // Package limits_test tests the timing, errors and limits of the chapters' lock.go files, in
-// virtual time and with the default timeouts and retries of go-redis v9.22 or later. The table in
+// virtual time and with the default timeouts and retries of the pinned go-redis. The table in
 // docs/lifting.md quotes its figures, so change the two together.
 package limits_test
 
@@ -30,8 +30,6 @@ const (
 )
 
 var ctx = context.Background()
-
-var beforeV924 = redis.Version() < "9.24"
 
 func TestMain(m *testing.M) { testenv.Main(m) }
 
@@ -103,7 +101,7 @@ func (f *fixture) connect(process string, opts ...option) (*sim.Client, []redis.
 }
 
 // dialHook connects a client to the simulator. A custom Dialer would change the results, because
-// it makes go-redis v9.24 retry a command whose dials have all failed.
+// it makes go-redis retry a command whose dials have all failed.
 type dialHook redis.DialHook
 
 func (h dialHook) DialHook(redis.DialHook) redis.DialHook { return redis.DialHook(h) }

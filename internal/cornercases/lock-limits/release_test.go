@@ -65,12 +65,9 @@ func TestLossFoundByTheReleaseKeepsTheWorksError(t *testing.T) {
 	})
 }
 
-// go-redis dials five times, 100 ms apart. Before v9.24, it did that in each of its four attempts.
+// go-redis dials five times, 100 ms apart.
 func TestBriefRestartFailsARelease(t *testing.T) {
-	downtime := 500 * time.Millisecond
-	if beforeV924 {
-		downtime = 2 * time.Second
-	}
+	const downtime = 500 * time.Millisecond
 	forEach(t, chapters(3, 5), func(f *fixture) {
 		err := f.Do(ctx, name, ttl, func(context.Context) error {
 			f.Nodes()[0].Crash()

@@ -45,7 +45,7 @@ func (topo *topology) newNodes(t *testing.T, spec clientSpec) []redis.UniversalC
 		rdb := topo.newClient(s.Addr(), spec)
 		t.Cleanup(func() { _ = rdb.Close() })
 		if topo.autoPipelining && spec.settings == recommended {
-			pipeliner, err := redistest.AutoPipeline(rdb)
+			pipeliner, err := rdb.AutoPipeline()
 			require.NoError(t, err)
 			nodes = append(nodes, pipeliner)
 		} else {

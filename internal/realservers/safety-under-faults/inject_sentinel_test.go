@@ -3,7 +3,6 @@ package safety_test
 import (
 	"testing"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 )
 
@@ -25,23 +24,12 @@ func stopSentinels(t *testing.T, topo *topology, all workloads) {
 
 // hangPrimaryAndSentinel pauses a machine that runs the primary and the clients' Sentinel.
 func hangPrimaryAndSentinel(t *testing.T, topo *topology, all workloads) {
-	if !topo.config.TLS {
-		skipIfSentinelClientCanDeadlock(t)
-	}
 	requireFirstSentinelInUse(t, topo)
 	topo.group.HangPrimaryAndSentinel()
 	requireNewPrimaryInUse(t, topo, all)
 	all.outliveLeases()
 	topo.group.Primary.Crash()
 	topo.group.Sentinels[0].Crash()
-}
-
-// skipIfSentinelClientCanDeadlock avoids a bug in go-redis v9.19. Without TLS, closing the client
-// of a hung Sentinel clears the deadline of a query in flight, and then waits for that query.
-func skipIfSentinelClientCanDeadlock(t *testing.T) {
-	if redis.Version() < "9.22" {
-		t.Skip("this version of go-redis can deadlock while a Sentinel hangs")
-	}
 }
 
 // requireFirstSentinelInUse looks at the subscriptions: a client has one, on the Sentinel it uses.

@@ -23,7 +23,6 @@ import (
 // are still stuck after four.
 func TestEverySentinelSettingIsNeeded(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	skipIfSentinelClientCanDeadlock(t)
 	needManagedServers(t)
 	t.Parallel()
 	hang := func(_ *testing.T, s *redistest.Server) { s.Hang() }

@@ -77,9 +77,6 @@ func standalone(t *testing.T, config redistest.Config) *topology {
 }
 
 func autoPipelined(t *testing.T, config redistest.Config) *topology {
-	if !redistest.HasAutoPipeline() {
-		t.Skip("this version of go-redis has no auto-pipelining")
-	}
 	topo := standalone(t, config)
 	topo.autoPipelining = true
 	return topo
