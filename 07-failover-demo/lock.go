@@ -263,6 +263,11 @@ func WaitForLock(ctx context.Context, nodes []redis.UniversalClient, name string
 // Simultaneous callers can split the votes, and then all get ErrBusy although none has the lock.
 func TryLock(ctx context.Context, nodes []redis.UniversalClient, name string,
 	ttl time.Duration) (*Lease, error) {
+	for _, node := range nodes {
+		if err := checkClient(node); err != nil {
+			return nil, err
+		}
+	}
 	key, token := "lock:"+name, rand.Text()
 	grant, acquired, err := Acquire(ctx, nodes, key, token, ttl)
 	if err != nil {
@@ -334,6 +339,16 @@ func (l *Lease) Unlock(ctx context.Context) error {
 func checkTTL(ttl time.Duration) error {
 	if ttl < 10*time.Millisecond {
 		return fmt.Errorf("TTL %v is too short: the minimum is 10ms", ttl)
+	}
+	return nil
+}
+
+// checkClient rejects a client that replaces a failed server with another, which lacks its keys.
+func checkClient(rdb redis.UniversalClient) error {
+	type multiDBClient interface{ ActiveDatabaseID() int } // Older go-redis versions lack the type.
+	switch rdb.(type) {
+	case *redis.Ring, multiDBClient:
+		return fmt.Errorf("a %T is unsafe for locks: use a Client or a ClusterClient", rdb)
 	}
 	return nil
 }

@@ -20,6 +20,9 @@ return redis.call('HGET', key, 'value') or ''`
 // only Write does.
 func Read(ctx context.Context, storage redis.UniversalClient, name string,
 	fence int64) (value string, err error) {
+	if err := checkClient(storage); err != nil {
+		return "", err
+	}
 	return storage.Eval(ctx, readScript, []string{"guard:" + name}, fence).Text()
 }
 
@@ -38,5 +41,8 @@ return 1`
 // undo the second. If that would do harm, write only the final value.
 func Write(ctx context.Context, storage redis.UniversalClient, name, value string,
 	fence int64) (accepted bool, err error) {
+	if err := checkClient(storage); err != nil {
+		return false, err
+	}
 	return storage.Eval(ctx, writeScript, []string{"guard:" + name}, fence, value).Bool()
 }

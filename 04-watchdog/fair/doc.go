@@ -50,7 +50,7 @@
 //   - A waiter can lose its position if it cannot reach Redis for the TTL of its entry (see
 //     [WithBackoff]), or if the reply that grants it the lock misses the request timeout.
 //   - While its slot migrates, TryLock can fail with TRYAGAIN, and Lock takes one attempt longer.
-//   - Without permission for pub/sub, or with a Ring client, waiters may have to rely on polling.
+//   - Without permission for pub/sub, waiters have to rely on polling.
 //   - The queue's scripts call TIME. Where that is forbidden, calls fail only under contention.
 //   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
 //     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback

@@ -104,7 +104,3 @@ type noRetryCmd struct{ *redis.Cmd }
 
 // NoRetry implements redis.Cmder.
 func (*noRetryCmd) NoRetry() bool { return true }
-
-// Fail to compile before go-redis v9.24, which added this type. In v9.16 to v9.23, two callers can
-// share a connection and read each other's replies. Earlier versions ignore NoRetry.
-var _ *redis.MultiDBClient

@@ -102,7 +102,8 @@ func (n *node) forgetRelease(key string, done chan struct{}) {
 	}
 }
 
-// validateClients checks that there are clients and that no server would vote twice.
+// validateClients checks that there are clients, that they are safe, and that no server would
+// vote twice.
 func validateClients(clients []redis.UniversalClient) error {
 	if len(clients) == 0 {
 		return errNoNodes
@@ -111,6 +112,9 @@ func validateClients(clients []redis.UniversalClient) error {
 	for i, rdb := range clients {
 		if isNil(rdb) {
 			return fmt.Errorf("lock: node %d is nil", i+1)
+		}
+		if err := checkClient(rdb); err != nil {
+			return fmt.Errorf("lock: node %d: %w", i+1, err)
 		}
 		id := serverID(rdb)
 		if first, ok := seen[id]; ok {

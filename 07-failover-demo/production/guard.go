@@ -30,16 +30,22 @@ return {1, redis.call('HGET', key, 'value') or ''}`
 //
 // It does not order writes that have the same token: a holder's delayed write can overwrite that
 // holder's next one. It is as durable as its Redis, and safe for concurrent use.
-type Guard struct{ rdb redis.UniversalClient }
+type Guard struct {
+	rdb       redis.UniversalClient
+	clientErr error // why rdb must not be used
+}
 
 // NewGuard returns a Guard that stores its values in rdb. It does not contact Redis.
-func NewGuard(rdb redis.UniversalClient) *Guard { return &Guard{rdb} }
+// With a client that [New] would reject, every read and write fails.
+func NewGuard(rdb redis.UniversalClient) *Guard {
+	return &Guard{rdb: rdb, clientErr: checkClient(rdb)}
+}
 
 // Read returns the value of key, "" if there is none, or an error that matches [ErrStale].
 // It records the fencing token, so that no earlier holder can change the value after this read.
 func (g *Guard) Read(ctx context.Context, key string, fence int64) (string, error) {
 	req := newRequest(g.rdb, guardScript, guardKeys(key), fence)
-	value, err := sendFenced(ctx, req, fence)
+	value, err := g.send(ctx, req, fence)
 	if err != nil {
 		return "", opError("guard", key, err)
 	}
@@ -50,7 +56,7 @@ func (g *Guard) Read(ctx context.Context, key string, fence int64) (string, erro
 // the value may have been stored, and the holder may write it again.
 func (g *Guard) Write(ctx context.Context, key, value string, fence int64) error {
 	req := newRequest(g.rdb, guardScript, guardKeys(key), fence, value)
-	_, err := sendFenced(ctx, req, fence)
+	_, err := g.send(ctx, req, fence)
 	if errors.Is(err, ErrStale) && req.mayHaveRun {
 		// The first send may have been accepted, so the error must not match ErrStale.
 		err = unknownOutcomeError{fmt.Errorf("a reply was lost, and the retry failed: %v", err)}
@@ -65,8 +71,11 @@ func guardKeys(key string) []string {
 	return []string{"guard:" + key}
 }
 
-// sendFenced sends a request for guardScript and returns the stored value.
-func sendFenced(ctx context.Context, req *request, fence int64) (string, error) {
+// send sends a request for guardScript and returns the stored value.
+func (g *Guard) send(ctx context.Context, req *request, fence int64) (string, error) {
+	if g.clientErr != nil {
+		return "", g.clientErr
+	}
 	if fence < 1 {
 		return "", fmt.Errorf("invalid fencing token %d", fence)
 	}

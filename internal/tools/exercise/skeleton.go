@@ -89,6 +89,8 @@ func (e *Exercise) skeleton() (gosource.Files, error) {
 // divider starts the comment that separates the algorithm from the calling code.
 const divider = "The algorithm ends here"
 
+var argumentCheck = regexp.MustCompile(`\bcheck(TTL|Client)\(`)
+
 // blank applies the outline to one file. Except for the divider, it drops the comments that belong
 // to no declaration, such as the package comment, because they explain the solution.
 func (e *Exercise) blank(text string) (string, error) {
@@ -119,7 +121,7 @@ func (e *Exercise) blank(text string) (string, error) {
 		}
 		end := fn.Body.Lbrace + 1
 		// Checking the arguments is no chapter's idea.
-		if first := fn.Body.List[0]; strings.Contains(source(end, first.End()), "checkTTL(") {
+		if first := fn.Body.List[0]; argumentCheck.MatchString(source(end, first.End())) {
 			end = first.End()
 		}
 		parts = append(parts, contract+source(fn.Pos(), end)+"\npanic(\"not implemented\")\n}")

@@ -1,0 +1,127 @@
+package clients_test
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/alicebob/miniredis/v2"
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/require"
+)
+
+// A connector starts servers, and returns one kind of client for them.
+type connector func(t *testing.T) redis.UniversalClient
+
+func newServer(t *testing.T) (addr string) { return miniredis.RunT(t).Addr() }
+
+func closeAtEnd[C redis.UniversalClient](t *testing.T, rdb C) C {
+	t.Cleanup(func() { _ = rdb.Close() })
+	return rdb
+}
+
+func plain(t *testing.T) redis.UniversalClient {
+	return closeAtEnd(t, redis.NewClient(&redis.Options{Addr: newServer(t)}))
+}
+
+func cluster(t *testing.T) redis.UniversalClient {
+	opts := &redis.ClusterOptions{Addrs: []string{newServer(t)}}
+	return closeAtEnd(t, redis.NewClusterClient(opts))
+}
+
+// failoverCluster returns a client that cannot work, because its server is no Sentinel.
+func failoverCluster(t *testing.T) redis.UniversalClient {
+	opts := &redis.FailoverOptions{MasterName: "mymaster", SentinelAddrs: []string{newServer(t)}}
+	return closeAtEnd(t, redis.NewFailoverClusterClient(opts))
+}
+
+func multiDB(t *testing.T) redis.UniversalClient {
+	rdb, err := redis.NewMultiDBClient(t.Context(), &redis.MultiDBOptions{
+		Clients: []redis.MultiDBClientConfig{
+			{Options: &redis.Options{Addr: newServer(t)}},
+			{Options: &redis.Options{Addr: newServer(t)}},
+		},
+	})
+	require.NoError(t, err)
+	return closeAtEnd(t, rdb)
+}
+
+func newRing(t *testing.T, addrs map[string]string) *redis.Ring {
+	opts := &redis.RingOptions{Addrs: addrs, DialerRetries: 1}
+	return closeAtEnd(t, redis.NewRing(opts))
+}
+
+func ringOfOne(t *testing.T) redis.UniversalClient {
+	return newRing(t, map[string]string{"a": newServer(t)})
+}
+
+func ringOfTwo(t *testing.T) redis.UniversalClient {
+	return newRing(t, map[string]string{"a": newServer(t), "b": newServer(t)})
+}
+
+func ringWithDeadShard(t *testing.T) redis.UniversalClient {
+	dead := miniredis.RunT(t)
+	dead.SetError("ERR out of order")
+	ring := newRing(t, map[string]string{"a": newServer(t), "b": dead.Addr()})
+	require.Eventually(t, func() bool { return ring.Len() == 1 }, time.Minute, time.Millisecond)
+	return ring
+}
+
+func ringWithAddedShard(t *testing.T) redis.UniversalClient {
+	first := newServer(t)
+	ring := newRing(t, map[string]string{"a": first})
+	ring.SetAddrs(map[string]string{"a": first, "b": newServer(t)})
+	return ring
+}
+
+func wrapped(connect connector) connector {
+	return func(t *testing.T) redis.UniversalClient {
+		return struct{ redis.UniversalClient }{connect(t)}
+	}
+}
+
+func pipelined(connect connector) connector {
+	return func(t *testing.T) redis.UniversalClient {
+		pipeliner, err := connect(t).AutoPipeline()
+		require.NoError(t, err)
+		return pipeliner
+	}
+}
+
+func asynchronous(connect connector) connector {
+	return func(t *testing.T) redis.UniversalClient {
+		pipeliner, err := connect(t).AsyncAutoPipeline()
+		require.NoError(t, err)
+		return pipeliner
+	}
+}
+
+// scriptCounter is a hook that counts the scripts that a client sends, alone or in a batch.
+type scriptCounter struct{ atomic.Int32 }
+
+func (c *scriptCounter) count(cmds ...redis.Cmder) {
+	for _, cmd := range cmds {
+		if cmd.Name() == "eval" {
+			c.Add(1)
+		}
+	}
+}
+
+func (c *scriptCounter) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (c *scriptCounter) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		c.count(cmd)
+		return next(ctx, cmd)
+	}
+}
+
+func (c *scriptCounter) ProcessPipelineHook(
+	next redis.ProcessPipelineHook,
+) redis.ProcessPipelineHook {
+	return func(ctx context.Context, cmds []redis.Cmder) error {
+		c.count(cmds...)
+		return next(ctx, cmds)
+	}
+}
