@@ -118,11 +118,8 @@ func classify(err error) errorClass {
 		return errorClass{retryable: true, staleConn: true}
 	case isProxyReply(err): // the proxy may have forwarded the command
 		return errorClass{retryable: true, mayHaveRun: true, fromProxy: true}
-	case redis.HasErrorPrefix(err, "ASK "), redis.HasErrorPrefix(err, "MOVED "):
-		// In a batch, go-redis can keep this error although it has resent the command.
-		return errorClass{mayHaveRun: true}
 	case errors.As(err, new(redis.Error)):
-		return errorClass{retryable: isTransientReply(err)}
+		return classifyReply(err)
 	case errors.Is(err, redis.ErrClosed), errors.As(err, new(*tls.CertificateVerificationError)):
 		return errorClass{}
 	case isConnectError(err):
@@ -148,14 +145,35 @@ func (c errorClass) maxResends(idleConns int) int {
 	return resends
 }
 
-// transientReplies are the prefixes of the errors with which Redis rejects a command temporarily.
-var transientReplies = []string{
-	"LOADING", "READONLY", "CLUSTERDOWN", "TRYAGAIN", "BUSY", "MASTERDOWN", "NOREPLICAS",
-	"max number of clients reached",
+// These are the prefixes of the errors with which Redis refuses a command, for now or for good.
+var (
+	transientRefusals = []string{
+		"LOADING", "READONLY", "CLUSTERDOWN", "TRYAGAIN", "BUSY", "MASTERDOWN", "NOREPLICAS",
+		"max number of clients reached",
+	}
+	permanentRefusals = []string{
+		"NOAUTH", "WRONGPASS", "NOPERM", "DENIED", "OOM", "MISCONF", "WRONGTYPE", "CROSSSLOT",
+	}
+)
+
+// classifyReply interprets an error reply that may come from Redis. Only a known refusal proves
+// that the command did not run. A proxy can reply ERR after it has forwarded the command, and in a
+// batch, go-redis can return ASK or MOVED although it has followed the redirect.
+func classifyReply(err error) errorClass {
+	switch {
+	case hasAnyPrefix(err, transientRefusals):
+		return errorClass{retryable: true}
+	case hasAnyPrefix(err, permanentRefusals):
+		return errorClass{}
+	case errors.Is(err, redis.Nil): // the Sentinels know no such primary
+		return errorClass{}
+	default:
+		return errorClass{mayHaveRun: true}
+	}
 }
 
-func isTransientReply(err error) bool {
-	for _, prefix := range transientReplies {
+func hasAnyPrefix(err error, prefixes []string) bool {
+	for _, prefix := range prefixes {
 		// Redis 6 embeds the error of a command in the error of the script that called it.
 		if redis.HasErrorPrefix(err, prefix) || strings.Contains(err.Error(), ": -"+prefix) {
 			return true

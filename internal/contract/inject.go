@@ -20,7 +20,7 @@ const (
 	replyBusy     = "BUSY Redis is busy running a script. " +
 		"You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
 	replyOOM       = "OOM command not allowed when used memory > 'maxmemory'."
-	replyPermanent = "ERR something else"
+	replyPermanent = "NOPERM this user has no permissions to run the 'eval' command"
 )
 
 // Error replies from a proxy, in Envoy's words.

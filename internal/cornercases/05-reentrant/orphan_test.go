@@ -241,7 +241,7 @@ func TestOwnerRemembersOnlyTheNewestOrphans(t *testing.T) {
 		for range forgotten + maxOrphans {
 			inner = append(inner, f.mustAcquire(ttl))
 		}
-		f.node.FailCommands("ERR rejected")
+		f.node.FailCommands("NOPERM rejected")
 		for _, lock := range inner {
 			require.Error(f, lock.Unlock(ctx))
 		}
@@ -263,7 +263,7 @@ func TestOwnerRemembersOnlyTheNewestOrphans(t *testing.T) {
 func TestUnlockRetriedAfterSiblingRelease(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(ttl)
-		f.node.FailCommands("ERR rejected")
+		f.node.FailCommands("NOPERM rejected")
 		require.Error(f, inner.Unlock(ctx))
 		f.node.Recover()
 
@@ -277,7 +277,7 @@ func TestUnlockRetriedAfterSiblingRelease(t *testing.T) {
 func TestSiblingReleaseOfANewKeyDoesNotHideLoss(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		f.node.Delete(redisKey)
-		f.node.FailCommands("ERR rejected")
+		f.node.FailCommands("NOPERM rejected")
 		require.Error(f, f.outer.Unlock(ctx))
 		f.node.Recover()
 
@@ -290,7 +290,7 @@ func TestSiblingReleaseOfANewKeyDoesNotHideLoss(t *testing.T) {
 func TestUnlockRetriedAfterUnconfirmedSiblingRelease(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(ttl)
-		f.node.FailCommands("ERR rejected")
+		f.node.FailCommands("NOPERM rejected")
 		require.Error(f, inner.Unlock(ctx))
 		f.node.Recover()
 
@@ -304,7 +304,7 @@ func TestUnlockRetriedAfterUnconfirmedSiblingRelease(t *testing.T) {
 func TestRejectedSiblingReleaseDoesNotHideLoss(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(ttl)
-		f.node.FailCommands("ERR rejected")
+		f.node.FailCommands("NOPERM rejected")
 		require.Error(f, inner.Unlock(ctx))
 		require.Error(f, f.outer.Unlock(ctx))
 		f.node.Recover()

@@ -1,0 +1,168 @@
+package contract
+
+import (
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"example.com/redislock/internal/resp"
+)
+
+// A cluster's redirects.
+const (
+	replyAsk   = "ASK 3999 127.0.0.1:6381"
+	replyMoved = "MOVED 3999 127.0.0.1:6381"
+)
+
+// ambiguousReplies look like refusals, but can follow a command that Redis has executed.
+var ambiguousReplies = []string{
+	// In a batch, go-redis follows a redirect, but still returns it as the error if the new
+	// connection breaks. TestBatchKeepsAnOldRedirect in internal/realservers shows that.
+	replyAsk, replyMoved,
+	// A proxy can word its own failure like an error of Redis.
+	"ERR backend connection reset", "TIMEOUT no reply from the backend",
+}
+
+// ambiguousCases cover the error replies that do not prove that a command was rejected.
+var ambiguousCases = []testCase{
+	{
+		name:        "ambiguous_acquire_is_rolled_back",
+		description: "An acquire that gets an ambiguous error may have run, so its key is removed.",
+		since:       "03",
+		only:        virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			for _, reply := range ambiguousReplies {
+				for _, acquire := range []acquireFunc{a.TryLock, a.Lock} {
+					a.replaceNextReply(resp.Acquires, reply)
+					_, err := acquire(ctx, key, ttl)
+					assertRedisError(t, err, reply)
+					assert.Regexp(t, orphanWarning, err)
+					t.advance(time.Second)
+					assert.Empty(t, t.server.Value(redisKey), "the key was left behind")
+				}
+			}
+		},
+	},
+	{
+		name: "ambiguous_release_is_not_a_loss",
+		description: "A release that gets an ambiguous error may have run, so a second Unlock " +
+			"that finds no key is unconfirmed.",
+		since: "03",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			for _, reply := range ambiguousReplies {
+				lock := a.mustAcquire(key)
+				a.replaceNextReply(resp.Releases, reply)
+				assertRedisError(t, lock.Unlock(ctx), reply)
+				assertUnconfirmed(t, lock)
+			}
+		},
+	},
+	{
+		name: "ambiguous_extend_caps_the_deadline",
+		description: "An Extend to a shorter TTL gets an ambiguous error, and arrives after a " +
+			"later one to a longer TTL. The deadline allows for that.",
+		since: "04",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			for _, reply := range ambiguousReplies {
+				a := t.newClient("A")
+				lock := a.mustAcquire(key)
+				shorter := a.DeliverLate(resp.Extends)
+				a.replaceNextReply(resp.Extends, reply)
+				wait := async(func() error { return lock.Extend(ctx, 5*time.Second) })
+				t.advance(200 * time.Millisecond)
+				a.Partition()
+				a.Heal()
+				assertRedisError(t, wait(), reply)
+				assert.NoError(t, lock.Extend(ctx, time.Hour))
+
+				shorter.Deliver()
+				assert.Equal(t, 5*time.Second, t.server.TTL(redisKey))
+				assertRedisState(t)
+				t.advance(time.Minute)
+				assert.NoError(t, lock.Unlock(ctx))
+			}
+		},
+	},
+	{
+		name: "ambiguous_renewal_caps_the_deadline",
+		description: "The watchdog's renewal gets an ambiguous error, and arrives after an Extend " +
+			"to a longer TTL. The holder keeps renewing in time.",
+		since: "04",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			for _, reply := range ambiguousReplies {
+				a := t.newClient("A")
+				lock := a.mustAcquire(key)
+				renewal := a.DeliverLate(resp.Extends)
+				a.replaceNextReply(resp.Extends, reply)
+				t.advance(ttl/3 + 200*time.Millisecond)
+				a.Partition()
+				a.Heal()
+				assert.NoError(t, lock.Extend(ctx, time.Hour))
+
+				renewal.Deliver()
+				assert.Equal(t, ttl, t.server.TTL(redisKey))
+				t.advance(2 * ttl)
+				assertRedisState(t)
+				assert.NoError(t, lock.Unlock(ctx))
+			}
+		},
+	},
+	{
+		name: "refusal_is_a_known_outcome",
+		description: "Redis's own refusals prove that a command had no effect. An acquire needs " +
+			"no rollback, and an Extend does not cap a later one.",
+		since: "03",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			for _, reply := range []string{replyPermanent, replyOOM} {
+				t.server.FailCommands(reply)
+				assertSends(t, a, 1, func() {
+					_, err := a.TryLock(ctx, key, ttl)
+					assertRedisError(t, err, reply)
+					assert.NotContains(t, err.Error(), "unknown")
+					t.advance(time.Minute)
+				})
+				t.server.Recover()
+
+				lock := a.mustAcquire(key)
+				if lock.Lease != nil {
+					t.server.FailCommands(reply)
+					assertRedisError(t, lock.Extend(ctx, 5*time.Second), reply)
+					t.server.Recover()
+					assert.NoError(t, lock.Extend(ctx, time.Hour))
+					assert.Greater(t, time.Until(lock.Until()), 59*time.Minute)
+				}
+				assert.NoError(t, lock.Unlock(ctx))
+			}
+		},
+	},
+	{
+		name: "standalone_client_of_a_cluster_fails_at_once",
+		description: "A standalone client cannot follow a redirect. TryLock and Lock name it at " +
+			"once, and retry neither the acquire nor its rollback.",
+		since: "03",
+		only:  virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			t.server.FailCommands(replyMoved)
+			for _, acquire := range []acquireFunc{a.TryLock, a.Lock} {
+				start := time.Now()
+				_, err := acquire(ctx, key, ttl)
+				assertWithin(t, start, 0)
+				assertRedisError(t, err, replyMoved)
+				t.advance(time.Minute)
+			}
+			want := []string{"acquire", "release", "acquire", "release"}
+			if t.HasQueue {
+				want = append(want, "release") // Lock also leaves the queue.
+			}
+			assert.Equal(t, want, a.Requests())
+		},
+	},
+}
