@@ -20,8 +20,8 @@
 //
 // # Limits
 //
-//   - Work that outlives the TTL is not protected, and only Unlock reports it. The TTL may even
-//     have run out by the time that a slow reply reaches TryLock.
+//   - Work that outlives the TTL is not protected, and only Unlock reports it. A slow reply
+//     to the acquire uses up part of the TTL.
 //   - While Redis hangs, calls can outlast their context by the client's ReadTimeout.
 //     ContextTimeoutEnabled makes go-redis honor deadlines, but not cancellation.
 //   - A failover to a replica that has not received the key loses the lock.

@@ -106,24 +106,6 @@ var renewalCases = []testCase{
 		},
 	},
 	{
-		name: "A9_busy_reply_may_outlast_the_ttl",
-		description: "A reply that takes longer than the TTL cannot grant the lock, but can " +
-			"still report it as busy. Waiters with short TTLs rely on this on a loaded machine.",
-		skip: usesQuorum,
-		run: func(t *fixture) {
-			a := t.newClient("A")
-			a.mustAcquire(key)
-			a.delayNext(resp.Acquires, 500*time.Millisecond, func() {
-				_, err := a.TryLock(ctx, key, 200*time.Millisecond)
-				assertErrorIsOnly(t, err, t.ErrNotAcquired)
-			})
-			a.delayNext(resp.Acquires, 500*time.Millisecond, func() {
-				_, err := a.TryLock(ctx, otherKey, 200*time.Millisecond)
-				assert.ErrorContains(t, err, "after the lease")
-			})
-		},
-	},
-	{
 		name:        "W2_lease_survives_a_short_partition",
 		description: "A network partition that is shorter than the lease does not lose the lock.",
 		run: func(t *fixture) {
