@@ -2,8 +2,10 @@ package failover
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -13,23 +15,35 @@ var ErrStale = errors.New("stale fencing token")
 
 // guardScript atomically checks the fencing token, records it, and stores the value if one is
 // given. The hash never expires, because a guard that forgets its token accepts stale writes.
+//
+// A delayed send of one write must not undo the writer's next, so the script skips a write whose
+// sequence number that writer has passed.
 const guardScript = `-- guard: {1, the value}, or {0, the largest token seen}` + luaLess + `
-local key, fence, value = KEYS[1], ARGV[1], ARGV[2]
+local key, fence, value, writer, seq = KEYS[1], ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 local seen = redis.call('HGET', key, 'fence') or '0'
 if less(fence, seen) then
   return {0, seen}
 end
 redis.call('HSET', key, 'fence', fence)
 if value then
-  redis.call('HSET', key, 'value', value)
+  local sameWriter = redis.call('HGET', key, 'writer') == writer
+  if not sameWriter or less(redis.call('HGET', key, 'seq'), seq) then
+    redis.call('HSET', key, 'value', value, 'writer', writer, 'seq', seq)
+  end
 end
 return {1, redis.call('HGET', key, 'value') or ''}`
+
+// These identify this process and number its writes, across all Guards.
+var (
+	processID = rand.Text()
+	lastSeq   atomic.Int64
+)
 
 // A Guard is a key-value store on one Redis that checks fencing tokens. It rejects any read or
 // write with a smaller token than the largest that it has seen for the key.
 //
-// It does not order writes that have the same token: a holder's delayed write can overwrite that
-// holder's next one. It is as durable as its Redis, and safe for concurrent use.
+// Writes with the same token take effect in the order of their calls, unless several processes
+// share that token. A Guard is as durable as its Redis, and safe for concurrent use.
 type Guard struct {
 	rdb       redis.UniversalClient
 	clientErr error // why rdb must not be used
@@ -55,7 +69,8 @@ func (g *Guard) Read(ctx context.Context, key string, fence int64) (string, erro
 // Write stores a value. If the error matches [ErrStale], nothing was stored. After any other error
 // the value may have been stored, and the holder may write it again.
 func (g *Guard) Write(ctx context.Context, key, value string, fence int64) error {
-	req := newRequest(g.rdb, guardScript, guardKeys(key), fence, value)
+	writer := fmt.Sprintf("%s:%d", processID, fence) // one process can have several holders
+	req := newRequest(g.rdb, guardScript, guardKeys(key), fence, value, writer, lastSeq.Add(1))
 	_, err := g.send(ctx, req, fence)
 	if errors.Is(err, ErrStale) && req.mayHaveRun {
 		// The first send may have been accepted, so the error must not match ErrStale.

@@ -14,8 +14,8 @@ import (
 	"example.com/redislock/internal/sim/timeline"
 )
 
-// A delayed duplicate of a holder's first write overwrites its second.
-func TestGuardDoesNotOrderWritesWithSameToken(t *testing.T) {
+// A delayed send of a holder's first write does not undo its second, even through another Guard.
+func TestGuardOrdersWritesWithSameToken(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		a := w.AddClient("A", w.AddNode("Redis"))
 		guard := failover.NewGuard(a.Redis())
@@ -23,7 +23,7 @@ func TestGuardDoesNotOrderWritesWithSameToken(t *testing.T) {
 		var first, second error
 		a.Do(func() {
 			first = guard.Write(ctx, "stock", "99", 34)
-			second = guard.Write(ctx, "stock", "98", 34)
+			second = failover.NewGuard(a.Redis()).Write(ctx, "stock", "98", 34)
 		})
 		w.AdvanceTo(time.Second)
 		a.Partition() // breaks the connection, so the write is retried
@@ -34,8 +34,39 @@ func TestGuardDoesNotOrderWritesWithSameToken(t *testing.T) {
 		late.Deliver()
 		value, err := guard.Read(ctx, "stock", 34)
 		require.NoError(w, err)
-		require.Equal(w, "99", value)
+		require.Equal(w, "98", value)
 	})
+}
+
+// Two holders share a process. The newer one's write starts first and arrives last, and must win.
+func TestGuardOrdersHoldersByTokenAlone(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		a := w.AddClient("A", w.AddNode("Redis"))
+		guard := failover.NewGuard(a.Redis())
+		late := a.DeliverLate(resp.Named("guard"))
+		var newer error
+		a.Do(func() { newer = guard.Write(ctx, "stock", "newer", 35) })
+		require.NoError(w, guard.Write(ctx, "stock", "older", 34))
+		late.Deliver()
+		w.AdvanceTo(time.Second)
+		require.NoError(w, newer)
+		value, err := guard.Read(ctx, "stock", 35)
+		require.NoError(w, err)
+		require.Equal(w, "newer", value)
+	})
+}
+
+// A holder passes its token to another process, whose sequence numbers are unrelated.
+func TestGuardAcceptsAnotherProcessWithSameToken(t *testing.T) {
+	rdb := startMiniredis(t)
+	guard := failover.NewGuard(rdb)
+	require.NoError(t, guard.Write(ctx, "stock", "99", 34))
+	require.NoError(t, rdb.HSet(ctx, "guard:stock", "writer", "other:34", "seq", 1<<40).Err())
+
+	require.NoError(t, guard.Write(ctx, "stock", "98", 34))
+	value, err := guard.Read(ctx, "stock", 34)
+	require.NoError(t, err)
+	require.Equal(t, "98", value)
 }
 
 // go-redis ignores the context while it waits for a reply, but a Guard call does not.
