@@ -6,6 +6,8 @@ package failover_test
 import (
 	"context"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
@@ -58,4 +60,43 @@ func TestFix_FencingTokenRejectsStaleWrite(t *testing.T) {
 		assert.ErrorIs(t, err, failover.ErrLost)
 		assert.Equal(t, "from B", database.HGet("guard:"+name, "value"))
 	})
+}
+
+// A second bug: with the counter alone, a Redis that has lost its data repeats a fence.
+func TestBug_LostCounterRepeatsAFence(t *testing.T) {
+	server := miniredis.RunT(t)
+	synctest.Test(t, func(t *testing.T) {
+		nodes := []redis.UniversalClient{connect(t, server)}
+		a, acquired, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
+		require.NoError(t, err)
+		require.True(t, acquired)
+		restartEmpty(server)
+
+		b, _, err := failover.Acquire(t.Context(), nodes, key, "B", ttl)
+		require.NoError(t, err)
+		assert.Equal(t, a.Fence, b.Fence, "the storage cannot tell A from B")
+	})
+}
+
+// Its fix: TryLock also raises the fence to the clock, which has moved on during the restart.
+func TestFix_FenceRisesAfterALostCounter(t *testing.T) {
+	server := miniredis.RunT(t)
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(30 * 365 * 24 * time.Hour) // The virtual clock starts in 2000; see fenceFloor.
+		nodes := []redis.UniversalClient{connect(t, server)}
+		a, err := failover.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+		defer a.Unlock(t.Context())
+		restartEmpty(server)
+
+		b, err := failover.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+		defer b.Unlock(t.Context())
+		assert.Greater(t, b.Fence(), a.Fence())
+	})
+}
+
+func restartEmpty(server *miniredis.Miniredis) {
+	server.FlushAll()
+	time.Sleep(time.Second)
 }

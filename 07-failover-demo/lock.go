@@ -114,6 +114,12 @@ type Grant struct {
 // round stores it on a majority.
 func Acquire(ctx context.Context, nodes []redis.UniversalClient, key, token string,
 	ttl time.Duration) (grant Grant, acquired bool, err error) {
+	return acquireAtLeast(ctx, nodes, key, token, ttl, 1)
+}
+
+// acquireAtLeast is Acquire with a lower bound for the fence. A gap between fences is harmless.
+func acquireAtLeast(ctx context.Context, nodes []redis.UniversalClient, key, token string,
+	ttl time.Duration, floor int64) (grant Grant, acquired bool, err error) {
 	if err := checkTTL(ttl); err != nil {
 		return Grant{}, false, err
 	}
@@ -125,7 +131,7 @@ func Acquire(ctx context.Context, nodes []redis.UniversalClient, key, token stri
 	grant.Deadline = validUntil(time.Now(), ttl)
 	votes, err := broadcast(ctx, nodes, acquireScript, keys, token, ttl.Milliseconds())
 	if len(votes) >= quorum(nodes) {
-		grant.Fence = slices.Max(votes)
+		grant.Fence = max(slices.Max(votes), floor)
 		if grant.Fence > maxFence {
 			err = fmt.Errorf("counter %s is too large: it must stay below 2^53", keys[1])
 		} else {
@@ -269,7 +275,7 @@ func TryLock(ctx context.Context, nodes []redis.UniversalClient, name string,
 		}
 	}
 	key, token := "lock:"+name, rand.Text()
-	grant, acquired, err := Acquire(ctx, nodes, key, token, ttl)
+	grant, acquired, err := acquireAtLeast(ctx, nodes, key, token, ttl, fenceFloor())
 	if err != nil {
 		return nil, err
 	}
@@ -282,6 +288,14 @@ func TryLock(ctx context.Context, nodes []redis.UniversalClient, name string,
 	return &Lease{
 		nodes: nodes, key: key, token: token, fence: grant.Fence, ctx: leaseCtx, stop: stopWatching,
 	}, nil
+}
+
+// fenceFloor returns the microseconds since 2025. Nodes that lose data would repeat their fences,
+// but by then the clock has moved on. The order of the fences still comes from the counters.
+func fenceFloor() int64 {
+	epoch := time.Date(2025, time.January, 1, 0, 0, 0, 0, time.UTC) // All clients must agree on it.
+	const limit = 1 << 52                                           // Even a clock in the far future must leave room to count.
+	return min(time.Since(epoch).Microseconds(), limit)
 }
 
 // A Lease is a held lock. It is renewed until it is released or lost, so call Run or Unlock, once.

@@ -68,8 +68,8 @@ func (l *lease) setValidity(v validity) {
 }
 
 // acquire creates the key. If it fails but may have created the key, it starts a rollback.
-func (l *lease) acquire(ctx context.Context, ttl time.Duration) error {
-	req := newRequest(l.rdb, acquireScript, fenceKeys(l.key), l.token, ttl.Milliseconds())
+func (l *lease) acquire(ctx context.Context, ttl time.Duration, floor int64) error {
+	req := newRequest(l.rdb, acquireScript, fenceKeys(l.key), l.token, ttl.Milliseconds(), floor)
 	reply, err := req.doWithResend(ctx) // no backoff: the other nodes may form a quorum
 	if err == nil {
 		err = l.acceptGrant(reply, newValidity(req.sentAt, ttl))

@@ -9,6 +9,7 @@ package failover_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log"
 	"strconv"
@@ -88,12 +89,13 @@ func TestTryLockFailsClosedOnRedisError(t *testing.T) {
 }
 
 func TestTryLockSurvivesLostReply(t *testing.T) {
-	_, client := startRedis(t)
+	server, client := startRedis(t)
+	setCounter(t, server, base)
 	intercept(t, client, "eval", loseReply)
 
 	lock, err := newLocker(t, client).TryLock(t.Context(), name, ttl)
 	require.NoError(t, err, "the retry recognises its own token")
-	assert.EqualValues(t, 1, lock.Fence(), "the counter is incremented once")
+	assert.Equal(t, base+1, lock.Fence(), "the counter is incremented once")
 	assert.NoError(t, lock.Unlock(t.Context()))
 }
 
@@ -476,6 +478,7 @@ func TestNewRejectsInvalidNodes(t *testing.T) {
 
 func TestFenceIncreasesAfterReleaseAndExpiry(t *testing.T) {
 	server, client := startRedis(t)
+	setCounter(t, server, base)
 	locker := newLocker(t, client)
 
 	first := mustLock(t, locker)
@@ -484,7 +487,18 @@ func TestFenceIncreasesAfterReleaseAndExpiry(t *testing.T) {
 	server.FastForward(24 * time.Hour)
 	third := mustLock(t, locker)
 
-	assert.Equal(t, []int64{1, 2, 3}, []int64{first.Fence(), second.Fence(), third.Fence()})
+	fences := []int64{first.Fence(), second.Fence(), third.Fence()}
+	assert.Equal(t, []int64{base + 1, base + 2, base + 3}, fences)
+}
+
+func TestFenceIncreasesAfterDataLoss(t *testing.T) {
+	server, client := startRedis(t)
+	locker := newLocker(t, client)
+
+	first := mustLock(t, locker)
+	server.FlushAll()
+	time.Sleep(20 * time.Millisecond) // a restart, during which even a coarse clock moves on
+	assert.Greater(t, mustLock(t, locker).Fence(), first.Fence())
 }
 
 // The next quorum may include only one of these nodes, so both must store the token.
@@ -492,9 +506,9 @@ func TestFenceIsHighestCounterOfQuorum(t *testing.T) {
 	servers, clients := startDivergedNodes(t)
 
 	lock := mustLock(t, newQuorumLocker(t, clients))
-	assert.EqualValues(t, 42, lock.Fence())
-	servers[0].CheckGet(t, counterKey, "42")
-	servers[1].CheckGet(t, counterKey, "42")
+	assert.Equal(t, base+42, lock.Fence())
+	servers[0].CheckGet(t, counterKey, fmt.Sprint(base+42))
+	servers[1].CheckGet(t, counterKey, fmt.Sprint(base+42))
 }
 
 func TestFenceIsRejectedByNodeWithNewHolder(t *testing.T) {
@@ -503,16 +517,16 @@ func TestFenceIsRejectedByNodeWithNewHolder(t *testing.T) {
 
 	_, err := newQuorumLocker(t, clients).TryLock(t.Context(), name, ttl)
 	assert.ErrorIs(t, err, failover.ErrNotAcquired)
-	servers[0].CheckGet(t, counterKey, "1")
+	servers[0].CheckGet(t, counterKey, fmt.Sprint(base+1))
 }
 
 func TestFenceIsRejectedByNodeWithHigherCounter(t *testing.T) {
 	servers, clients := startDivergedNodes(t)
-	beforeSettle(clients[0], func() { assert.NoError(t, servers[0].Set(counterKey, "100")) })
+	beforeSettle(clients[0], func() { setCounter(t, servers[0], base+100) })
 
 	_, err := newQuorumLocker(t, clients).TryLock(t.Context(), name, ttl)
 	assert.ErrorIs(t, err, failover.ErrNotAcquired)
-	servers[0].CheckGet(t, counterKey, "100")
+	servers[0].CheckGet(t, counterKey, fmt.Sprint(base+100))
 }
 
 // Redis Cluster hashes "a" and "{a}" to the same slot, but they are different locks.
@@ -521,10 +535,10 @@ func TestFenceCountersNeverCollide(t *testing.T) {
 	for _, prefix := range []string{"lock:", "billing:", ""} {
 		locker := newLocker(t, client, failover.WithKeyPrefix(prefix))
 		for _, name := range []string{"a", "{a}", "{a}a", "{}a", "a}"} {
+			assert.False(t, server.Exists(locker.CounterKey(name)), "prefix %q, name %q", prefix, name)
 			lock, err := locker.TryLock(t.Context(), name, ttl)
 			require.NoError(t, err)
-			assert.EqualValues(t, 1, lock.Fence(), "prefix %q, name %q", prefix, name)
-			server.CheckGet(t, locker.CounterKey(name), "1")
+			server.CheckGet(t, locker.CounterKey(name), fmt.Sprint(lock.Fence()))
 			require.NoError(t, lock.Unlock(t.Context()))
 		}
 	}
@@ -565,12 +579,20 @@ func TestGuardReportsUnknownOutcomeAfterLostReply(t *testing.T) {
 
 const counterKey = "fence:{lock:order:1}"
 
+// base is a counter that is ahead of any clock, so that each acquisition adds exactly 1.
+const base int64 = 1 << 52
+
+func setCounter(t *testing.T, server *miniredis.Miniredis, value int64) {
+	assert.NoError(t, server.Set(counterKey, fmt.Sprint(value)))
+}
+
 // startDivergedNodes starts three nodes. The last is down, so a quorum needs the first two, and
-// their counters differ (0 and 41), so agreeing on a token needs a second round.
+// their counters differ by 41, so agreeing on a token needs a second round.
 func startDivergedNodes(t *testing.T) ([]*miniredis.Miniredis, []redis.UniversalClient) {
 	t.Helper()
 	servers, clients := startNodes(t, 3)
-	require.NoError(t, servers[1].Set(counterKey, "41"))
+	setCounter(t, servers[0], base)
+	setCounter(t, servers[1], base+41)
 	servers[2].SetError("ERR unavailable")
 	return servers, clients
 }

@@ -56,7 +56,7 @@ func (n *nodeLease) enqueue(op func()) chan struct{} {
 	return done
 }
 
-func (n *nodeLease) acquire(ctx context.Context, ttl time.Duration) error {
+func (n *nodeLease) acquire(ctx context.Context, ttl time.Duration, floor int64) error {
 	ctx, cancel := detach(ctx, lateGrantWindow)
 	defer cancel()
 	n.acquireErr = n.awaitEarlierReleases(ctx)
@@ -65,7 +65,7 @@ func (n *nodeLease) acquire(ctx context.Context, ttl time.Duration) error {
 	}
 	n.node.recordAcquire()
 	start := time.Now()
-	n.acquireErr = n.lease.acquire(ctx, ttl)
+	n.acquireErr = n.lease.acquire(ctx, ttl, floor)
 	if n.acquireErr == nil || errors.Is(n.acquireErr, ErrNotAcquired) {
 		n.node.recordReply(time.Since(start))
 	}

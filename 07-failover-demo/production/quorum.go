@@ -38,7 +38,8 @@ func (q *quorumLease) acquire(ctx context.Context, ttl time.Duration, split spli
 	reqCtx, cancel := withRequestTimeout(ctx, q.opts.acquireTimeout())
 	defer cancel()
 
-	round := q.broadcast(func(n *nodeLease) error { return n.acquire(reqCtx, ttl) })
+	floor := fenceFloor() // the same for all nodes, so that their counters agree
+	round := q.broadcast(func(n *nodeLease) error { return n.acquire(reqCtx, ttl, floor) })
 	err := round.awaitGrant(reqCtx, split).acquireResult()
 	if err == nil {
 		q.fence, err = q.agreeOnFence(ctx)

@@ -16,17 +16,19 @@ if holder and holder ~= token then
 end
 return redis.call('DEL', key)`
 
-// acquireScript creates the key and increments the node's fencing counter. A retry finds its own
-// token and does not increment again. The counter has no TTL, because it must never restart, and
-// is returned as a string, because Lua's numbers are exact only up to 2^53.
+// acquireScript creates the key and increments the node's fencing counter, at least to the floor.
+// A retry finds its own token and does not increment again. The counter has no TTL, because it must
+// never restart, and is returned as a string, because Lua's numbers are exact only up to 2^53.
 const acquireScript = `-- acquire: {the counter}, or the holder's remaining TTL in milliseconds
-local key, counter, token, ttl = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
+local key, counter, token, ttl, floor = KEYS[1], KEYS[2], ARGV[1], ARGV[2], ARGV[3]
 local holder = redis.call('GET', key)
 if holder and holder ~= token then
   return redis.call('PTTL', key)
 end
 if not holder then
-  redis.call('INCR', counter)
+  if redis.call('INCR', counter) < tonumber(floor) then
+    redis.call('SET', counter, floor)
+  end
   redis.call('SET', key, token, 'PX', ttl)
 end
 return {redis.call('GET', counter)}`

@@ -31,6 +31,7 @@ type Search struct {
 	Clients int // named A, B and so on
 	Budget  sim.Budget
 	Nested  bool // each client acquires the lock a second time while it holds it
+	Year    int  // if set, when the schedules begin; see [sim.World.StartIn]
 
 	// If set, these change the nodes before the clients start, and before client Z acquires the lock
 	// at the end of a schedule.
@@ -111,6 +112,9 @@ func (s Search) plan() sim.Plan {
 		Budget:       s.Budget,
 	}
 	plan.Setup = func(w *sim.World) []sim.Process {
+		if s.Year != 0 {
+			w.StartIn(s.Year)
+		}
 		stage := story.NewStage(w, s.Lock)
 		if s.BeforeStart != nil {
 			s.BeforeStart(stage)

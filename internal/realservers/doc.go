@@ -1,5 +1,5 @@
 // Package realservers tests what the simulator cannot show. The tests in this folder cover Lua
-// scripts, ACLs, full memory, cluster slots, split brain, a writable replica, kinds of client, hung
+// scripts, ACLs, full memory, crashes, cluster slots, split brain, a writable replica, kinds of client, hung
 // servers, maintenance and load. Larger suites have their own folders:
 //
 //	contract             the conformance suite

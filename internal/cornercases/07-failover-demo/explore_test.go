@@ -13,9 +13,12 @@ import (
 // Explores every interleaving of two clients on one node, with an expiry and one lost reply at any
 // step. Each holder's fencing token must exceed the previous one's.
 func TestExploreOneNode(t *testing.T) {
-	lock := locks.Fenced.Small()
+	lock := locks.Fenced
 	lock.Nodes = 1
-	modelcheck.Run(t, modelcheck.Search{Lock: lock, Clients: 2, Budget: sim.Budget{LostReplies: 1}})
+	search := modelcheck.Search{Lock: lock, Clients: 2, Budget: sim.Budget{LostReplies: 1}}
+	t.Run("small fences", func(t *testing.T) { modelcheck.RunOnBoth(t, search) })
+	search.Year = 2030
+	t.Run("large fences", func(t *testing.T) { modelcheck.RunOnBoth(t, search) })
 }
 
 // Only N1 has a high counter, and it is down when the next client acquires the lock. However the

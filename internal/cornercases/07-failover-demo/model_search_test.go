@@ -114,14 +114,16 @@ func TestModelMatchesScripts(t *testing.T) {
 		token := max(1, node.counter+random.IntN(4)-2) // below, at or above the counter
 		switch random.IntN(5) {
 		case 0, 1:
-			reply, err := rdb.Eval(ctx, scripts["acquire"], keys, id, ttl.Milliseconds()).Result()
+			floor := node.counter + random.IntN(5) - 1
+			acquire := rdb.Eval(ctx, scripts["acquire"], keys, id, ttl.Milliseconds(), floor)
+			reply, err := acquire.Result()
 			require.NoError(t, err)
 			counter := int64(0)
 			if values, granted := reply.([]any); granted {
 				counter, err = strconv.ParseInt(values[0].(string), 10, 64)
 				require.NoError(t, err)
 			}
-			require.EqualValues(t, node.grant(id), counter)
+			require.EqualValues(t, node.grant(id, floor), counter)
 		case 2:
 			reply, err := rdb.Eval(ctx, scripts["settle"], keys, id, token).Int()
 			require.NoError(t, err)
@@ -143,7 +145,7 @@ func TestModelMatchesScripts(t *testing.T) {
 // and its release send them.
 func captureScripts(t *testing.T) map[string]string {
 	behind, ahead := startMiniredis(t), startMiniredis(t)
-	require.NoError(t, ahead.Set(ctx, counterKey, 4, noTTL).Err()) // forces a second round
+	require.NoError(t, ahead.Set(ctx, counterKey, int64(1<<52), noTTL).Err()) // forces a second round
 	scripts := map[string]string{}
 	hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 		if script, ok := cmd.Args()[1].(string); ok {

@@ -9,12 +9,13 @@ import (
 // This file models the protocol of production/fence.go without clocks or connections, so that
 // many schedules can be searched quickly. The tests that use it are in model_search_test.go.
 //
-// In the first round, each node that grants the lock increments its counter and returns it. The
-// client takes the highest counter of a quorum as its fencing token. In the second round, called
-// settle, it stores that token on the nodes, and holds the lock once a quorum has confirmed it.
+// In the first round, each node that grants the lock increments its counter, at least to the
+// client's floor, and returns it. The client takes the highest counter of a quorum as its fencing
+// token. In the second round, called settle, it stores that token on the nodes, and holds the lock
+// once a quorum has confirmed it.
 //
 // Requests arrive in any order or never, and an acquire can arrive twice. Keys can expire and
-// clients can give up at any step. Counters are never lost.
+// clients can give up at any step. Counters are never lost, and clocks say anything.
 
 const (
 	modelNodes   = 5
@@ -38,13 +39,13 @@ type variant struct {
 }
 
 // grant models the acquire script. It returns the counter, or 0 if the lock is busy.
-func (n *modelNode) grant(id int) int {
+func (n *modelNode) grant(id, floor int) int {
 	if n.owner != 0 && n.owner != id {
 		return 0
 	}
 	if n.owner == 0 {
 		n.owner = id
-		n.counter++
+		n.counter = max(n.counter+1, floor)
 	}
 	return n.counter
 }
@@ -75,6 +76,7 @@ func (n *modelNode) release(id int) {
 // attempt is a client's state during one acquisition.
 type attempt struct {
 	id, client int
+	floor      int             // from the client's clock
 	startedAt  int             // the step of the first request
 	acquiredAt int             // the step at which a quorum confirmed the token, or 0
 	counters   [modelNodes]int // each node's reply to the acquire, or 0 without a grant
@@ -155,6 +157,9 @@ func (m *model) act(client int) {
 func (m *model) startAttempt(client int) {
 	m.lastID++
 	a := &attempt{id: m.lastID, client: client, startedAt: m.step}
+	if m.oneIn(4) { // Other attempts get no help from their clock.
+		a.floor = m.random.IntN(8)
+	}
 	m.clients[client] = a
 	m.broadcast(message{script: "acquire", attempt: a, copies: 2}) // as if it were retried
 	m.logf("%s sends acquire", a)
@@ -231,7 +236,7 @@ func (m *model) deliver(msg message) {
 }
 
 func (m *model) deliverAcquire(a *attempt, node int) {
-	counter := m.nodes[node].grant(a.id)
+	counter := m.nodes[node].grant(a.id, a.floor)
 	m.logf("%s: acquire at N%d → %d", a, node+1, counter)
 	if counter == 0 || a.counters[node] != 0 {
 		return // busy, or a duplicate

@@ -57,6 +57,9 @@ func runRandomSchedule(t *testing.T, ch locks.Chapter, seed uint64) (acquired, f
 	var mu sync.Mutex // guards acquisitions and failed
 	var acquisitions []acquisition
 	timeline.Run(t, func(w *sim.World) {
+		if seed%2 == 1 {
+			w.StartIn(2030) // The fences then follow the clock.
+		}
 		f := newFixture(w)
 		type actor struct {
 			client *sim.Client

@@ -2,6 +2,7 @@ package migrating
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -14,6 +15,11 @@ import (
 )
 
 const lockName = "order:1"
+
+// base is ahead of any clock, so a new counter does not pass it by itself.
+const base int64 = 1 << 52
+
+func ahead(n int64) string { return fmt.Sprint(base + n) }
 
 type fixture struct {
 	servers  []*miniredis.Miniredis
@@ -56,29 +62,29 @@ func nextFence(t require.TestingT, locker *lock.Locker) int64 {
 }
 
 func TestCarryOverKeepsTokensIncreasing(t *testing.T) {
-	f := newFixture(t, "3", "41", "41")
+	f := newFixture(t, ahead(3), ahead(41), ahead(41))
 	guard := lock.NewGuard(f.nodes[0])
-	require.NoError(t, guard.Write(t.Context(), lockName, "paid", 41))
+	require.NoError(t, guard.Write(t.Context(), lockName, "paid", base+41))
 	err := guard.Write(t.Context(), lockName, "shipped", nextFence(t, f.to))
-	require.ErrorIs(t, err, lock.ErrStale, "a new prefix restarts at 1")
+	require.ErrorIs(t, err, lock.ErrStale, "a new prefix restarts at the clock")
 
 	require.NoError(t, f.carryOver(t))
 
 	require.NoError(t, guard.Write(t.Context(), lockName, "shipped", nextFence(t, f.to)))
-	require.ErrorIs(t, guard.Write(t.Context(), lockName, "paid", 41), lock.ErrStale)
+	require.ErrorIs(t, guard.Write(t.Context(), lockName, "paid", base+41), lock.ErrStale)
 }
 
 func TestCarryOverToOtherServers(t *testing.T) {
-	old, fresh := newFixture(t, "41"), newFixture(t, "0", "0", "0")
+	old, fresh := newFixture(t, ahead(41)), newFixture(t, "0", "0", "0")
 	require.NoError(t, carryOver(t.Context(), fresh.nodes, old.from, fresh.to, lockName))
-	require.EqualValues(t, 43, nextFence(t, fresh.to))
+	require.EqualValues(t, base+43, nextFence(t, fresh.to))
 }
 
 func TestCarryOverOnlyRaisesTheCounter(t *testing.T) {
 	// oldCounter and newCounter are the values under the two prefixes before the migration.
 	tests := []struct{ name, oldCounter, newCounter, want string }{
-		{name: "lower", oldCounter: "41", newCounter: "9", want: "42"},
-		{name: "higher", oldCounter: "41", newCounter: "100", want: "100"},
+		{name: "lower", oldCounter: ahead(41), newCounter: ahead(9), want: ahead(42)},
+		{name: "higher", oldCounter: ahead(41), newCounter: ahead(100), want: ahead(100)},
 		{
 			name:       "above 2^53",
 			oldCounter: "1798000000123456788",
@@ -104,7 +110,7 @@ func TestCarryOverRejectsAHeldLock(t *testing.T) {
 }
 
 func TestCarryOverCanBeRepeatedAfterAFailure(t *testing.T) {
-	f := newFixture(t, "41", "41", "41")
+	f := newFixture(t, ahead(41), ahead(41), ahead(41))
 	key := f.to.CounterKey(lockName)
 	require.NoError(t, f.servers[1].Set(key, "x"))
 	require.ErrorContains(t, f.carryOver(t), "node 2")
@@ -113,7 +119,7 @@ func TestCarryOverCanBeRepeatedAfterAFailure(t *testing.T) {
 	f.servers[1].Del(key)
 	require.NoError(t, f.carryOver(t))
 	for _, server := range f.servers {
-		server.CheckGet(t, key, "43")
+		server.CheckGet(t, key, ahead(43))
 	}
 }
 

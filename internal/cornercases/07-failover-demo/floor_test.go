@@ -1,0 +1,105 @@
+package failover_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/sim/timeline"
+)
+
+var bothLocks = []locks.Chapter{locks.Fenced.Small(), locks.Fenced}
+
+// forBothLocks runs a scenario that begins in the given year, with each lock of chapter 07.
+func forBothLocks(t *testing.T, year int, scenario func(*fixture, locks.Chapter)) {
+	for _, ch := range bothLocks {
+		t.Run(ch.Name(), func(t *testing.T) {
+			timeline.Run(t, func(w *sim.World) {
+				w.StartIn(year)
+				f := newFixture(w)
+				f.connect("A")
+				scenario(f, ch)
+			})
+		})
+	}
+}
+
+// nextFence acquires and releases the lock, and then lets a millisecond pass.
+func (f *fixture) nextFence(ch locks.Chapter) int64 {
+	lock, err := ch.New(locks.Options{}, f.links...).TryLock(ctx, "order:1", ttl)
+	require.NoError(f, err)
+	require.NoError(f, lock.Unlock(ctx))
+	f.AdvanceTo(f.Now() + time.Millisecond)
+	return locks.FenceOf(lock)
+}
+
+func (f *fixture) loseCounters() {
+	for _, node := range f.nodes {
+		node.Delete(counterKey)
+	}
+}
+
+// Stored fences depend on the epoch and the unit, so neither may ever change.
+func TestFenceIsAtLeastTheMicrosecondsSince2025(t *testing.T) {
+	forBothLocks(t, 2026, func(f *fixture, ch locks.Chapter) {
+		assert.Equal(f, (365 * 24 * time.Hour).Microseconds(), f.nextFence(ch))
+	})
+}
+
+func TestFenceRisesAfterAllCountersAreLost(t *testing.T) {
+	forBothLocks(t, 2030, func(f *fixture, ch locks.Chapter) {
+		for _, successor := range bothLocks {
+			before := f.nextFence(ch)
+			f.loseCounters()
+			assert.Greater(f, f.nextFence(successor), before, successor.Name())
+		}
+	})
+}
+
+// A client whose clock is an hour ahead has raised the counters. The others continue from there,
+// but if the counters are lost within that hour, their fences go back.
+func TestFastClockMattersOnlyAfterALoss(t *testing.T) {
+	forBothLocks(t, 2030, func(f *fixture, ch locks.Chapter) {
+		ahead := f.nextFence(ch) + time.Hour.Microseconds()
+		for _, node := range f.nodes {
+			node.Set(counterKey, fmt.Sprint(ahead), noTTL)
+		}
+		assert.Equal(f, ahead+1, f.nextFence(ch))
+
+		f.loseCounters()
+		assert.Less(f, f.nextFence(ch), ahead)
+	})
+}
+
+// Without the cap, a clock in the far future would use up the integers that Lua can count.
+func TestFloorIsCapped(t *testing.T) {
+	forBothLocks(t, 2250, func(f *fixture, ch locks.Chapter) {
+		assert.EqualValues(f, int64(1<<52), f.nextFence(ch))
+		assert.EqualValues(f, int64(1<<52+1), f.nextFence(ch))
+	})
+}
+
+// All nodes get the same floor, so their counters agree and no round is added.
+func TestFloorCostsNoRoundTrip(t *testing.T) {
+	const roundTrip = 10 * time.Millisecond
+	forBothLocks(t, 2030, func(f *fixture, ch locks.Chapter) {
+		f.nextFence(ch) // connects
+		for _, link := range f.links {
+			link.AddHook(sim.Delay(roundTrip))
+		}
+		want := roundTrip
+		if ch.IsSmall {
+			want = 2 * roundTrip // It always settles.
+		}
+		start := time.Now()
+		lock, err := ch.New(locks.Options{}, f.links...).TryLock(ctx, "order:1", ttl)
+		require.NoError(f, err)
+		assert.Equal(f, want, time.Since(start).Round(time.Millisecond))
+		assert.NoError(f, lock.Unlock(ctx))
+	})
+}
