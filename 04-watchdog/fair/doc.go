@@ -49,6 +49,10 @@
 //     is also lost when Redis loses its data, and can be during a slot migration.
 //   - A waiter can lose its position if it cannot reach Redis for the TTL of its entry (see
 //     [WithBackoff]), or if the reply that grants it the lock misses the request timeout.
+//   - A waiter gives up its position about two round trips before its deadline or [WithMaxWait].
+//     In a rush, the winner is therefore a call whose wait is nearly over.
+//   - A cancellation without a deadline gives no notice. If every waiter is cancelled just before
+//     its turn, the lock can stay free, so set WithMaxWait below the callers' own timeout.
 //   - While its slot migrates, TryLock can fail with TRYAGAIN, and Lock takes one attempt longer.
 //   - Without permission for pub/sub, waiters have to rely on polling.
 //   - The queue's scripts call TIME. Where that is forbidden, calls fail only under contention.

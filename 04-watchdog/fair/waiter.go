@@ -26,6 +26,7 @@ type waiter struct {
 	sub      *subscriber
 	wakeup   <-chan struct{}
 	entryTTL time.Duration
+	exit     exitTime
 
 	last        attemptRecord
 	unanswered  []*request // of earlier attempts; Redis may still execute them
@@ -38,22 +39,25 @@ type waiter struct {
 type attemptRecord struct {
 	lease *lease
 	req   *request
+	stays bool // the waiter had time to stay in the queue
 	err   error
 }
 
-// newWaiter returns a waiter that is not queued yet. The caller must close it.
-func (l *Locker) newWaiter() (*waiter, error) {
+// newWaiter returns a waiter that is not queued yet, and that waits until ctx is done or until the
+// limit. The caller must close it.
+func (l *Locker) newWaiter(ctx context.Context, limit time.Time) (*waiter, error) {
 	wakeup := make(chan struct{}, 1) // keeps a wake-up that arrives during an attempt
 	sub, id, err := subscribers.register(l, wakeup)
 	if err != nil {
 		return nil, err
 	}
 	entryTTL := pollsPerEntry*min(l.opts.maxBackoff, maxPollInterval) + time.Millisecond
-	return &waiter{locker: l, id: id, sub: sub, wakeup: wakeup, entryTTL: entryTTL}, nil
+	exit := newExitTime(ctx, limit, time.Duration(l.roundTrip.Load()))
+	return &waiter{locker: l, id: id, sub: sub, wakeup: wakeup, entryTTL: entryTTL, exit: exit}, nil
 }
 
 // attempt tries to acquire the lock once. If the lock is busy, the same command joins the queue or
-// refreshes the waiter's entry.
+// refreshes the waiter's entry, or leaves the queue if the wait is nearly over.
 func (w *waiter) attempt(
 	ctx context.Context, name string, ttl time.Duration, policy retryPolicy,
 ) (*Lock, error) {
@@ -61,10 +65,11 @@ func (w *waiter) attempt(
 	if err != nil {
 		return nil, err
 	}
-	req := w.newAcquireRequest(lease, ttl)
+	stays := w.exit.remaining() > 0
+	req := w.newAcquireRequest(lease, ttl, stays)
 	lock, err := w.locker.attempt(ctx, name, ttl, policy, lease, req)
 	if err != nil {
-		w.recordFailure(attemptRecord{lease: lease, req: req, err: err})
+		w.recordFailure(attemptRecord{lease: lease, req: req, stays: stays, err: err})
 		return nil, err
 	}
 
@@ -81,12 +86,16 @@ func (w *waiter) attempt(
 
 // newAcquireRequest builds the request for the next attempt. If a slot migration blocked the
 // previous attempt, it bypasses the queue.
-func (w *waiter) newAcquireRequest(l *lease, ttl time.Duration) *request {
+func (w *waiter) newAcquireRequest(l *lease, ttl time.Duration, stays bool) *request {
 	if isSlotMigrating(w.last.err) {
 		return newRequest(l.rdb, acquireScript, []string{l.key}, l.token, ttl.Milliseconds())
 	}
+	var entryTTL time.Duration
+	if stays {
+		entryTTL = w.entryTTL
+	}
 	return newRequest(l.rdb, queuedAcquireScript, queueKeys(l.key),
-		l.token, ttl.Milliseconds(), w.id, w.entryTTL.Milliseconds())
+		l.token, ttl.Milliseconds(), w.id, entryTTL.Milliseconds())
 }
 
 func (w *waiter) recordFailure(attempt attemptRecord) {
@@ -96,10 +105,20 @@ func (w *waiter) recordFailure(attempt attemptRecord) {
 	w.last = attempt
 	if errors.Is(attempt.err, ErrNotAcquired) {
 		w.contended = true
+		w.exit.roundTrip = time.Since(attempt.req.sentAt)
+		w.locker.roundTrip.Store(int64(w.exit.roundTrip))
 	}
 	if w.contended || isUnknownOutcome(attempt.err) {
-		w.mayBeQueued = true
+		w.mayBeQueued = !w.hasLeft()
 	}
+}
+
+// hasLeft reports whether the latest attempt has removed the waiter's entry, and no command that
+// Redis may still execute could restore it.
+func (w *waiter) hasLeft() bool {
+	askedToLeave := !w.last.stays && w.last.req.script == queuedAcquireScript
+	confirmed := errors.Is(w.last.err, ErrNotAcquired) && !w.last.req.mayHaveRun
+	return askedToLeave && confirmed && len(w.unanswered) == 0
 }
 
 // wait blocks until the next attempt is due, at most for maxDelay, and returns the context's
@@ -107,6 +126,12 @@ func (w *waiter) recordFailure(attempt attemptRecord) {
 func (w *waiter) wait(ctx context.Context, b *backoff, maxDelay time.Duration) error {
 	if !errors.Is(w.last.err, ErrNotAcquired) {
 		return sleep(ctx, min(b.next(), maxDelay))
+	}
+	switch remaining := w.exit.remaining(); {
+	case w.last.stays:
+		maxDelay = min(maxDelay, remaining)
+	case remaining > 0:
+		maxDelay = 0 // It has overestimated the round trip, so it joins the queue now.
 	}
 	subscribers.start(w.sub)
 	select {

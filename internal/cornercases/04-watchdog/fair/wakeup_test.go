@@ -63,8 +63,8 @@ func TestCancelledWaiterLeavesBeforeLockReturns(t *testing.T) {
 		lockInOrder(w, a)
 
 		tenantCtx := context.WithValue(ctx, tenantKey{}, "acme")
-		waitCtx, cancel := context.WithTimeout(tenantCtx, time.Second)
-		defer cancel()
+		waitCtx, cancel := context.WithCancel(tenantCtx)
+		time.AfterFunc(time.Second, cancel)
 		_, err := b.locker.Lock(waitCtx, "order:1", ttl)
 
 		require.ErrorIs(w, err, fair.ErrNotAcquired)

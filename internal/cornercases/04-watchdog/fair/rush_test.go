@@ -1,0 +1,154 @@
+package fair_test
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/04-watchdog/fair"
+	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/sim"
+)
+
+// A rush is a stream of callers, far more than the lock can serve.
+type rush struct {
+	roundTrip time.Duration
+	deadline  time.Duration  // of each call's context
+	maxWait   *time.Duration // WithMaxWait, if set
+}
+
+// run returns the callers that acquired the lock, numbered in order of arrival.
+func (r rush) run(t *testing.T, ch locks.Chapter) (winners []int) {
+	const length, hold = 2 * time.Second, 100 * time.Millisecond
+	interval := r.roundTrip / 8
+	if sim.RaceDetector {
+		interval *= 4
+	}
+	sim.Run(t, func(w *sim.World) {
+		manyConns := func(o *redis.Options) { o.PoolSize = 100 }
+		rdb := w.AddClient("A", w.AddNode("Redis"), manyConns).Redis()
+		rdb.AddHook(latency(r.roundTrip))
+		locker := ch.New(locks.Options{MaxWait: r.maxWait}, rdb)
+
+		var holders atomic.Int32
+		var wg sync.WaitGroup
+		for caller := 0; w.Now() < length; caller++ {
+			wg.Go(func() {
+				waitCtx, cancel := context.WithTimeout(ctx, r.deadline)
+				defer cancel()
+				lock, err := locker.Lock(waitCtx, "order:1", ttl)
+				if err != nil {
+					return
+				}
+				assert.EqualValues(w, 1, holders.Add(1), "two holders")
+				winners = append(winners, caller)
+				time.Sleep(hold)
+				holders.Add(-1)
+				assert.NoError(w, lock.Unlock(ctx))
+			})
+			time.Sleep(interval)
+		}
+		wg.Wait()
+	})
+	return winners
+}
+
+// latency returns a hook that delays each script and its reply by half a round trip.
+func latency(roundTrip time.Duration) sim.HookFunc {
+	return func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+		if cmd.Name() != "eval" {
+			return next(ctx, cmd)
+		}
+		time.Sleep(roundTrip / 2)
+		defer time.Sleep(roundTrip / 2)
+		return next(context.WithoutCancel(ctx), cmd) // It is already on its way.
+	}
+}
+
+// In a rush, the first waiter is always about to give up. The lock must not stay free for it.
+func TestRushIsServedInOrder(t *testing.T) {
+	const ms = time.Millisecond
+	for name, r := range map[string]rush{
+		"no wait":                 {roundTrip: 10 * ms, deadline: time.Minute, maxWait: new(0 * ms)},
+		"wait below a round trip": {roundTrip: 10 * ms, deadline: time.Minute, maxWait: new(ms)},
+		"limited wait":            {roundTrip: 10 * ms, deadline: time.Minute, maxWait: new(200 * ms)},
+		"deadline":                {roundTrip: 10 * ms, deadline: 200 * ms},
+		"deadline, far Redis":     {roundTrip: 60 * ms, deadline: 400 * ms},
+		"time for one attempt":    {roundTrip: 10 * ms, deadline: 15 * ms},
+	} {
+		t.Run(name, func(t *testing.T) {
+			polling, queued := r.run(t, locks.Watchdog), r.run(t, locks.Fair)
+			t.Logf("%d grants, and %d without a queue", len(queued), len(polling))
+			require.GreaterOrEqual(t, len(polling), 10)
+			assert.GreaterOrEqual(t, len(queued), len(polling)*8/10)
+			assert.IsIncreasing(t, queued)
+		})
+	}
+}
+
+// A wait of zero neither joins the queue nor overtakes it, and takes one command.
+func TestZeroWaitDoesNotQueue(t *testing.T) {
+	order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
+		c.locker = fair.New(c.Redis(), fair.WithMaxWait(0))
+		lockInOrder(w, a, b)
+		slow := b.DeliverLate(resp.Acquires)
+		a.release()
+
+		var commands atomic.Int32
+		c.Redis().Ping(ctx)
+		c.Redis().AddHook(sim.HookFunc(
+			func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+				commands.Add(1)
+				return next(ctx, cmd)
+			}))
+		_, err := c.locker.Lock(ctx, "order:1", ttl)
+		require.ErrorIs(w, err, fair.ErrNotAcquired)
+		assert.EqualValues(w, 1, commands.Load())
+		assert.EqualValues(w, 1, a.Redis().ZCard(ctx, queueKey).Val(), "only B is queued")
+		slow.Deliver()
+		w.AdvanceTo(time.Second)
+	})
+	require.Len(t, order, 2)
+	require.Regexp(t, "^B ", order[1])
+}
+
+// B keeps its position until just before its deadline, however short that is.
+func TestWaiterKeepsItsPositionUntilItsLastAttempt(t *testing.T) {
+	for _, timeout := range []time.Duration{20 * time.Millisecond, 10 * time.Second} {
+		releaseAt := time.Second + timeout - 6*time.Millisecond
+		order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
+			lockInOrder(w, a)
+			b.timeout = timeout
+			w.AdvanceTo(time.Second)
+			b.Do(b.acquire)
+			c.Do(c.acquire)
+			w.AdvanceTo(releaseAt)
+			a.release()
+			w.AdvanceTo(releaseAt + time.Second)
+		})
+		require.Equal(t, []string{"A 1ms", fmt.Sprint("B ", releaseAt)}, order)
+	}
+}
+
+// One slow attempt makes B leave the queue early. The next shows that there is time, so B rejoins.
+func TestWaiterRejoinsAfterOneSlowAttempt(t *testing.T) {
+	order := simulate(t, func(w *sim.World, a, b, _, _ *client) {
+		b.timeout = 200 * time.Millisecond
+		slow := b.DeliverLate(resp.Acquires)
+		lockInOrder(w, a, b)
+		w.AdvanceTo(200 * time.Millisecond)
+		slow.Deliver()
+		w.AdvanceTo(290 * time.Millisecond)
+		a.release()
+		w.AdvanceTo(time.Second)
+	})
+	require.Equal(t, []string{"A 1ms", "B 290ms"}, order)
+}
