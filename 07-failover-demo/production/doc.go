@@ -37,8 +37,8 @@
 //   - A fencing token protects only a storage that checks it.
 //   - If a key expires during an acquisition, that acquisition can complete after a later one,
 //     with a smaller token, which the storage rejects.
-//   - Tokens can repeat if nodes lose their counters. A node that is always slower than the quorum
-//     does not catch up by itself, so restore its counters before it rejoins.
+//   - If nodes lose their counters, tokens continue from the client's clock, in microseconds since
+//     2025. They can go back or repeat if an earlier client's clock was ahead of that.
 //   - After a pause, the lock's own context reports the loss at once, but contexts derived from it
 //     only when a timer has run. A suspend of the machine may stop the monotonic clock, and the
 //     loss is then noticed only when a renewal reaches Redis or the remaining lease has passed.

@@ -85,8 +85,8 @@ func WithHolder(name string) Option {
 // "lock:". Clients exclude each other only if they use the same key, so use the empty prefix to
 // share locks with a library that adds none.
 //
-// A new prefix means new fencing counters, which start at 1, and storage that has seen larger
-// tokens rejects those. Copy the counters before changing the prefix; see [Locker.CounterKey].
+// A new prefix means new fencing counters, which start at the client's clock, and so may be behind
+// the old ones. Copy the counters before changing the prefix; see [Locker.CounterKey].
 // Keys that start with "fence:" and contain a {hash tag} are reserved for the counters.
 func WithKeyPrefix(prefix string) Option {
 	return func(l *Locker) { l.opts.keyPrefix = prefix }
