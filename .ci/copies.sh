@@ -87,7 +87,7 @@ new_module() {
   echo "$dir"
 }
 
-# users_go is the go command of a user who has copied a lock.
+# users_go is the go command of a user who has copied a lock.go.
 users_go() {
   "${OLDEST_GO:-go}" "$@"
 }
@@ -106,10 +106,10 @@ check_copy() {
 }
 
 test_lifted_locks() {
-  local dir oldest=("github.com/redis/go-redis/v9 $oldest_go_redis" "${outdated[@]}")
+  local dir oldest=('github.com/redis/go-redis/v9 v9.24.0' "${outdated[@]}")
   trap stop_redis_servers EXIT
   start_redis_servers 3
-  test_lifted_lock 03 '' 'github.com/redis/go-redis/v9 v9.22.0' # brings in testify v1.3.0
+  test_lifted_lock 03 '' 'github.com/redis/go-redis/v9 v9.22.0'  # is upgraded
   test_lifted_lock fair '' 'github.com/redis/go-redis/v9 v9.0.5' # is upgraded
   for dir in 0[4-9]-*; do
     test_lifted_lock "${dir%%-*}" monitor
@@ -137,9 +137,12 @@ test_lifted_lock() (
   export REDIS_ADDR
   export REDIS_CLUSTER=0 # must mean off, because these servers are not a cluster
   cd "$module"
-  check_copy
+  go mod tidy
+  [[ $(pinned_go_redis .) = v9.24.[01] ]]
+  [ "$(go list -m -f '{{.GoVersion}}')" = 1.26.0 ] # no dependency needs a newer Go
+  go vet ./...
   test -z "$(gofmt -l .)"
-  if ! users_go test -vet=off -count=1 -v ./... >test.log 2>&1; then
+  if ! go test -vet=off -count=1 -v ./... >test.log 2>&1; then
     cat test.log
     return 1
   fi

@@ -33,13 +33,10 @@ func lockGoDependencies(goMod *modfile.File) []dependency {
 	}
 }
 
-func productionDependencies(goMod *modfile.File) []dependency {
-	return []dependency{
-		// v9.19 has the most known faults, so an upgrade skips it.
-		{goRedisPath, "v9.19.0", newestGoRedis(goMod), newestGoRedis(goMod), ""},
-		{miniredisPath, "v2.30.0", "v2.30.0", "v2.38.0", " (tests only)"},
-		{testifyPath, "v1.7.1", "v1.7.1", "v1.11.1", " (tests only)"},
-	}
+var productionDependencies = []dependency{
+	{goRedisPath, "v9.24.0", "v9.24.1", "v9.24.1", ""},
+	{miniredisPath, "v2.30.0", "v2.30.0", "v2.38.0", " (tests only)"},
+	{testifyPath, "v1.7.1", "v1.7.1", "v1.11.1", " (tests only)"},
 }
 
 var prometheus = dependency{prometheusPath, "v1.20.0", "v1.20.0", "v1.23.2", ""}

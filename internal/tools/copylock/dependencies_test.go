@@ -16,11 +16,11 @@ func TestMissingModulesAreRequired(t *testing.T) {
 	out := f.mustLift(Options{})
 	assert.Equal(t, `module example.com/shop
 
-go 1.24
+go 1.26.0
 
 require (
 	github.com/alicebob/miniredis/v2 v2.38.0
-	github.com/redis/go-redis/v9 v9.22.0
+	github.com/redis/go-redis/v9 v9.24.1
 	github.com/stretchr/testify v1.11.1
 )
 `, f.read(goModFile))
@@ -50,11 +50,11 @@ replace golang.org/x/sys => ../sys
 	assert.Equal(t, `// Our shop.
 module example.com/shop
 
-go 1.24
+go 1.26.0
 
 require (
 	github.com/alicebob/miniredis/v2 v2.38.0
-	github.com/redis/go-redis/v9 v9.22.0
+	github.com/redis/go-redis/v9 v9.24.1
 	github.com/stretchr/testify v1.8.4
 )
 
@@ -65,14 +65,15 @@ require (
 
 replace golang.org/x/sys => ../sys
 `, f.read(goModFile))
-	assert.Contains(t, out, "  upgraded github.com/redis/go-redis/v9 v9.5.1 => v9.22.0\n")
+	assert.Contains(t, out, "  upgraded github.com/redis/go-redis/v9 v9.5.1 => v9.24.1\n")
 }
 
 func TestGoRedisIsUpgradedOnlyBelowTheMinimum(t *testing.T) {
 	for _, tc := range []struct{ command, goLine, before, after string }{
-		{"lift", "1.24", "v9.14.1", "v9.22.0"},
+		{"lift", "1.24", "v9.14.1", "v9.24.1"},
 		{"lift", "1.26", "v9.14.1", "v9.24.1"},
-		{"lift", "1.26", "v9.19.0", "v9.19.0"},
+		{"lift", "1.26", "v9.23.0", "v9.24.1"},
+		{"lift", "1.26", "v9.24.0", "v9.24.0"},
 		{"copy", "1.26", "v9.14.1", "v9.14.1"},
 		{"copy", "1.26", "v9.5.1", "v9.7.3"},
 	} {
@@ -138,34 +139,27 @@ func TestOnlyTheMonitorNeedsPrometheus(t *testing.T) {
 	assert.Contains(t, f.read(goModFile), "github.com/prometheus/client_golang v1.23.2")
 }
 
-func TestGoLineDecidesTheGoRedisToAdd(t *testing.T) {
-	for _, tc := range []struct{ before, after, goRedis string }{
-		{"1.21.3", "1.24", "v9.22.0"},
-		{"1.24", "1.24", "v9.22.0"},
-		{"1.25.4", "1.25.4", "v9.22.0"},
-		{"1.26", "1.26.0", "v9.24.1"}, // To the go command, 1.26 is older than 1.26.0.
-		{"1.26.8", "1.26.8", "v9.24.1"},
+func TestGoLineIsRaisedForGoRedis(t *testing.T) {
+	for before, after := range map[string]string{
+		"1.21.3": "1.26.0",
+		"1.25.4": "1.26.0",
+		"1.26":   "1.26.0", // To the go command, 1.26 is older than 1.26.0.
+		"1.26.8": "1.26.8",
 	} {
 		f := newFixture(t)
-		f.write(goModFile, "module example.com/shop\n\ngo "+tc.before+"\n")
+		f.write(goModFile, "module example.com/shop\n\ngo "+before+"\n")
 		out := f.mustLift(Options{})
-		assert.Contains(t, f.read(goModFile), "\ngo "+tc.after+"\n")
-		assert.Contains(t, f.read(goModFile), "go-redis/v9 "+tc.goRedis)
-		reported := strings.Contains(out, "raised the go line to "+tc.after)
-		assert.Equal(t, tc.before != tc.after, reported, out)
+		assert.Contains(t, f.read(goModFile), "\ngo "+after+"\n")
+		assert.Equal(t, before != after, strings.Contains(out, "raised the go line to "+after), out)
 		assert.Contains(t, out, "\n  go vet ./...\n")
 	}
 }
 
 func TestGoRedisThatMixesUpRepliesIsReported(t *testing.T) {
-	for version, affected := range map[string]bool{
-		"v9.5.1":  true, // It is upgraded to v9.22.0.
-		"v9.23.0": true,
-		"v9.24.0": false,
-	} {
-		f := newFixture(t)
+	for version, affected := range map[string]bool{"v9.23.0": true, "v9.24.0": false} {
+		f := newRealFixture(t)
 		f.write(goModFile, "module shop\nrequire github.com/redis/go-redis/v9 "+version)
-		out := f.mustLift(Options{})
+		out := f.mustCopy(Options{})
 		assert.Equal(t, affected, strings.Contains(out, "On Redis Cloud"), out)
 	}
 }

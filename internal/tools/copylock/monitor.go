@@ -5,6 +5,7 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"example.com/redislock/internal/tools/gosource"
@@ -24,7 +25,7 @@ var (
 
 func (b *bundle) addMonitor(r *repo.Repo, dest destination) error {
 	b.withMonitor = true
-	b.dependencies = append(b.dependencies, prometheus)
+	b.dependencies = append(slices.Clone(b.dependencies), prometheus)
 	b.advice += "For the monitor, see monitor/README.md and monitor/production.md.\n"
 
 	names := []string{runbookPage}
