@@ -46,15 +46,21 @@ run_copied_tests() {
   [ "$(grep -c '^ok' test.log)" -eq "$(go list ./... | wc -l)" ]
 }
 
-# test_copies VERSION copies each lock.go into a module that already requires that go-redis.
+# test_copies VERSION [REQUIREMENT...] copies each lock.go into a module that already requires that
+# go-redis, and must keep it.
 test_copies() (
-  module=$(new_module "$oldest_go" "github.com/redis/go-redis/v9 $1")
+  module=$(new_module "$oldest_go" "github.com/redis/go-redis/v9 $1" "${@:2}")
   copy_each_lock "$module"
   cd "$module"
   check_copy
   run_copied_tests
   [ "$(pinned_go_redis .)" = "$1" ]
 )
+
+# v9.14.1 is the newest go-redis that is safe and runs on the oldest Go.
+test_copies_with_oldest_test_libraries() {
+  test_copies v9.14.1 "${outdated[@]}"
+}
 
 test_copies_in_outdated_module() (
   module=$(new_module 1.22 'github.com/redis/go-redis/v9 v9.0.5' "${outdated[@]}")
@@ -64,9 +70,8 @@ test_copies_in_outdated_module() (
   make copy CH=04 DEST="$module/internal/odd" KEY_PREFIX='{a b}"\:' >"$scratch/report"
   cd "$module"
   grep '^  go ' "$scratch/report" | sh -ex # the printed commands
-  check_copy
   run_copied_tests
-  [ "$(pinned_go_redis .)" = "$oldest_go_redis_for_lock_go" ]
+  [ "$(pinned_go_redis .)" = v9.24.1 ]
 )
 
 test_copies_in_new_module() (

@@ -16,9 +16,6 @@ import (
 
 const copyExample = "For example:\n  make copy CH=04 DEST=../shop/lock PKG=lock"
 
-const oldGoAdvice = `The tests are left out if "go version" prints 1.24. The lock still builds.
-`
-
 const copyAdvice = `docs/lifting.md shows how to call it, and what to do before you deploy.
 
 A lock named "invoice" has the Redis key %q.
@@ -52,9 +49,6 @@ func Copy(r *repo.Repo, opts Options, out io.Writer) error {
 	}
 	if err := b.setPrefix(prefix); err != nil {
 		return err
-	}
-	if !goLineAtLeast(dest.goMod, "1.25") {
-		b.advice = oldGoAdvice
 	}
 	b.advice += fmt.Sprintf(copyAdvice, prefix+"invoice")
 	if opts.KeyPrefix == nil {
@@ -103,7 +97,7 @@ func lockGoBundle(r *repo.Repo, dir string, dest destination, opts Options) (*bu
 	if err != nil {
 		return nil, err
 	}
-	b.dependencies = lockGoDependencies(dest.goMod)
+	b.dependencies = lockGoDependencies
 	return b, b.gofmt()
 }
 

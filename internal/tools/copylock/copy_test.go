@@ -71,13 +71,13 @@ func TestCopyUpgradesOnlyWhatItNeeds(t *testing.T) {
 	f := newRealFixture(t)
 	f.write(goModFile, `module shop
 go 1.22
-require github.com/redis/go-redis/v9 v9.5.1
-require github.com/alicebob/miniredis/v2 v2.23.0
+require github.com/redis/go-redis/v9 v9.7.3
+require github.com/alicebob/miniredis/v2 v2.14.1
 require github.com/stretchr/testify v1.8.4
 `)
 	out := f.mustCopy(Options{})
 	assert.Contains(t, out, `Changed your go.mod:
-  upgraded github.com/redis/go-redis/v9 v9.5.1 => v9.7.3
+  upgraded github.com/alicebob/miniredis/v2 v2.14.1 => v2.17.0 (tests only)
   raised the go line to 1.24, which affects the whole module: run all its tests
 
 `)
@@ -87,12 +87,16 @@ require github.com/stretchr/testify v1.8.4
 func TestCopyMentionsOnlyGoVersionsThatApply(t *testing.T) {
 	for goLine, mayLackSynctest := range map[string]bool{"1.24": true, "1.25": false, "1.26": false} {
 		f := newRealFixture(t)
-		f.write(goModFile, "module shop\ngo "+goLine+"\n")
+		f.write(goModFile, "module shop\ngo "+goLine+"\nrequire "+goRedisPath+" v9.7.3\n")
 		out := f.mustCopy(Options{})
 		assert.Equal(t, mayLackSynctest, strings.Contains(out, "prints 1.24"), out)
 		assert.NotContains(t, out, "affects the whole module")
 		assert.Contains(t, out, `"go mod tidy" can raise your go line`)
 	}
+
+	f := newRealFixture(t)
+	f.write(goModFile, "module shop\ngo 1.24\n")
+	assert.NotContains(t, f.mustCopy(Options{}), "prints 1.24", "go-redis has raised the go line")
 }
 
 func TestCopyRejectsInvalidOptions(t *testing.T) {

@@ -1,7 +1,6 @@
 package copylock
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
 
@@ -20,33 +19,46 @@ const (
 type dependency struct {
 	path    string
 	minimum string
-	upgrade string // replaces a requirement below the minimum
+	upgrade string // replaces a requirement that does not suit the copy
 	initial string // is added if there is no requirement
 	note    string
 }
 
-func lockGoDependencies(goMod *modfile.File) []dependency {
-	return []dependency{
-		{goRedisPath, "v9.7.3", "v9.7.3", newestGoRedis(goMod), ""},
-		{miniredisPath, "v2.17.0", "v2.17.0", "v2.38.0", " (tests only)"},
-		{testifyPath, "v1.8.0", "v1.8.0", "v1.11.1", " (tests only)"},
-	}
+const safeGoRedis = "v9.24.1"
+
+var lockGoDependencies = []dependency{
+	{goRedisPath, "v9.7.3", safeGoRedis, safeGoRedis, goRedisNote},
+	{miniredisPath, "v2.17.0", "v2.17.0", "v2.38.0", " (tests only)"},
+	{testifyPath, "v1.8.0", "v1.8.0", "v1.11.1", " (tests only)"},
 }
 
 var productionDependencies = []dependency{
-	{goRedisPath, "v9.24.0", "v9.24.1", "v9.24.1", ""},
+	{goRedisPath, "v9.24.0", safeGoRedis, safeGoRedis, goRedisNote + productionNote},
 	{miniredisPath, "v2.30.0", "v2.30.0", "v2.38.0", " (tests only)"},
 	{testifyPath, "v1.7.1", "v1.7.1", "v1.11.1", " (tests only)"},
 }
 
 var prometheus = dependency{prometheusPath, "v1.20.0", "v1.20.0", "v1.23.2", ""}
 
-// newestGoRedis returns the newest tested go-redis that the module's Go can build.
-func newestGoRedis(goMod *modfile.File) string {
-	if goLineAtLeast(goMod, "1.26") {
-		return "v9.24.1"
+const goRedisNote = `
+    This version needs Go 1.26. Those before v9.7.3 can admit two holders, and
+    so can v9.16 to v9.23 on Redis Cloud and Redis Enterprise.`
+
+const productionNote = `
+    A production lock needs v9.24 or later.`
+
+// accepts reports whether the copy can use a version of the dependency.
+func (d dependency) accepts(version string) bool {
+	if d.path == goRedisPath && mixesUpReplies(version) {
+		return false
 	}
-	return "v9.22.0"
+	return semver.Compare(version, d.minimum) >= 0
+}
+
+// mixesUpReplies reports whether go-redis can give a caller another's reply after a maintenance
+// handoff. Prereleases count: "-0" sorts before them.
+func mixesUpReplies(goRedis string) bool {
+	return semver.Compare(goRedis, "v9.16.0-0") >= 0 && semver.Compare(goRedis, "v9.24.0") < 0
 }
 
 // goLineFor returns the oldest go line that suits both the locks and a version of go-redis.
@@ -57,11 +69,6 @@ func goLineFor(goRedis string) string {
 	return "1.24"
 }
 
-const handoffWarning = `
-On Redis Cloud or Enterprise, go-redis %s can admit two holders. There, use
-v9.24+ (needs Go 1.26), or set MaintNotificationsConfig's mode to ModeDisabled.
-`
-
 const overrideWarning = `
 Your go.work or a replace directive may select another go-redis, and some are
 unsafe. After the commands below, run "go list -m ` + goRedisPath + `",
@@ -71,17 +78,13 @@ and look up the result under "go-redis versions" in docs/production.md.
 // replacesGoRedis matches the text of a go.mod, because ParseLax skips replace directives.
 var replacesGoRedis = regexp.MustCompile(`(?m)^(replace |\t)` + goRedisPath + ` (\S+ )?=>`)
 
-// goRedisWarning returns "" unless the go-redis of an updated go.mod may mix up replies.
-func goRedisWarning(dest destination) (warning string) {
-	version := requirements(dest.goMod)[goRedisPath].Mod.Version
-	if semver.Compare(version, "v9.16.0") >= 0 && semver.Compare(version, "v9.24.0") < 0 {
-		warning += fmt.Sprintf(handoffWarning, semver.MajorMinor(version))
-	}
+// goRedisWarning returns "" unless something may override the go-redis in go.mod.
+func goRedisWarning(dest destination) string {
 	replaced := replacesGoRedis.Match(modfile.Format(dest.goMod.Syntax))
 	if replaced || enclosingWorkspace(dest.moduleRoot) != "" {
-		warning += overrideWarning
+		return overrideWarning
 	}
-	return warning
+	return ""
 }
 
 // oldClientWarning returns "" unless the module uses only an earlier major version of go-redis.

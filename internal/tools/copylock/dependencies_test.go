@@ -68,20 +68,33 @@ replace golang.org/x/sys => ../sys
 	assert.Contains(t, out, "  upgraded github.com/redis/go-redis/v9 v9.5.1 => v9.24.1\n")
 }
 
-func TestGoRedisIsUpgradedOnlyBelowTheMinimum(t *testing.T) {
-	for _, tc := range []struct{ command, goLine, before, after string }{
-		{"lift", "1.24", "v9.14.1", "v9.24.1"},
-		{"lift", "1.26", "v9.14.1", "v9.24.1"},
-		{"lift", "1.26", "v9.23.0", "v9.24.1"},
-		{"lift", "1.26", "v9.24.0", "v9.24.0"},
-		{"copy", "1.26", "v9.14.1", "v9.14.1"},
-		{"copy", "1.26", "v9.5.1", "v9.7.3"},
+func TestGoRedisIsInstalledOnlyIfMissingOldOrUnsafe(t *testing.T) {
+	for _, tc := range []struct{ command, before, after string }{
+		{"lift", "", "v9.24.1"},
+		{"lift", "v9.14.1", "v9.24.1"},
+		{"lift", "v9.23.0", "v9.24.1"},
+		{"lift", "v9.24.0", "v9.24.0"},
+		{"copy", "", "v9.24.1"},
+		{"copy", "v9.7.1", "v9.24.1"},
+		{"copy", "v9.7.3", "v9.7.3"},
+		{"copy", "v9.15.1", "v9.15.1"},
+		{"copy", "v9.16.0-beta.1", "v9.24.1"},
+		{"copy", "v9.16.0", "v9.24.1"},
+		{"copy", "v9.23.0", "v9.24.1"},
+		{"copy", "v9.24.0", "v9.24.0"},
 	} {
 		f := newRealFixture(t)
-		f.write(goModFile, "module shop\ngo "+tc.goLine+"\nrequire "+goRedisPath+" "+tc.before)
-		_, err := commands[tc.command](f, Options{})
+		goMod := "module shop\ngo 1.24\n"
+		if tc.before != "" {
+			goMod += "require " + goRedisPath + " " + tc.before
+		}
+		f.write(goModFile, goMod)
+		out, err := commands[tc.command](f, Options{})
 		require.NoError(t, err)
 		assert.Contains(t, f.read(goModFile), goRedisPath+" "+tc.after, tc)
+		for _, explanation := range []string{"can admit two holders", "needs Go 1.26"} {
+			assert.Equal(t, tc.before != tc.after, strings.Contains(out, explanation), out)
+		}
 	}
 }
 
@@ -89,7 +102,7 @@ func TestClientThatDoesNotFitIsReported(t *testing.T) {
 	const (
 		v6   = "require github.com/go-redis/redis v6.15.9+incompatible\n"
 		v8   = "require github.com/go-redis/redis/v8 v8.11.5\n"
-		v9   = "require github.com/redis/go-redis/v9 v9.22.0"
+		v9   = "require github.com/redis/go-redis/v9 v9.24.1"
 		mock = "require github.com/go-redis/redismock/v9 v9.2.0\n"
 	)
 	for requirements, want := range map[string]bool{
@@ -152,15 +165,6 @@ func TestGoLineIsRaisedForGoRedis(t *testing.T) {
 		assert.Contains(t, f.read(goModFile), "\ngo "+after+"\n")
 		assert.Equal(t, before != after, strings.Contains(out, "raised the go line to "+after), out)
 		assert.Contains(t, out, "\n  go vet ./...\n")
-	}
-}
-
-func TestGoRedisThatMixesUpRepliesIsReported(t *testing.T) {
-	for version, affected := range map[string]bool{"v9.23.0": true, "v9.24.0": false} {
-		f := newRealFixture(t)
-		f.write(goModFile, "module shop\nrequire github.com/redis/go-redis/v9 "+version)
-		out := f.mustCopy(Options{})
-		assert.Equal(t, affected, strings.Contains(out, "On Redis Cloud"), out)
 	}
 }
 

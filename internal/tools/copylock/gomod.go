@@ -18,8 +18,8 @@ import (
 // changes. It never downgrades, and does not write the file if nothing is needed.
 //
 // A copy has no go.mod of its own, and "go mod tidy" alone picks unusable versions. If a module is
-// already in the graph, it keeps that version: go-redis v9.22 brings in testify v1.3.0 through
-// go.uber.org/atomic. Otherwise it picks the latest, which may need a newer Go.
+// already in the graph, it keeps that version, however old. Otherwise it picks the latest, which may
+// need a newer Go.
 func updateGoMod(dest destination, needed []dependency) (changes []string, err error) {
 	required := requirements(dest.goMod)
 	for _, dep := range needed {
@@ -28,7 +28,7 @@ func updateGoMod(dest destination, needed []dependency) (changes []string, err e
 		case !ok:
 			required[dep.path] = newRequirement(dep.path, dep.initial)
 			changes = append(changes, fmt.Sprintf("added %s %s%s", dep.path, dep.initial, dep.note))
-		case semver.Compare(r.Mod.Version, dep.minimum) < 0:
+		case !dep.accepts(r.Mod.Version):
 			required[dep.path] = newRequirement(dep.path, dep.upgrade)
 			changes = append(changes, fmt.Sprintf("upgraded %s => %s%s",
 				dep.path+" "+r.Mod.Version, dep.upgrade, dep.note))

@@ -77,5 +77,8 @@ func printNextSteps(out io.Writer, dest destination, b *bundle) {
 	}
 	fmt.Fprintf(out, "  go test ./%s\n  go vet ./...\n\n", dest.relative)
 	fmt.Fprintln(out, `"go mod tidy" can raise your go line, so check that afterwards.`)
+	if !goLineAtLeast(dest.goMod, "1.25") {
+		fmt.Fprintln(out, `The tests are left out if "go version" prints 1.24. The lock still builds.`)
+	}
 	fmt.Fprint(out, b.advice)
 }
