@@ -39,6 +39,9 @@ func Copy(r *repo.Repo, opts Options, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if err := checkReplacement(dest, lockGoRedis); err != nil {
+		return err
+	}
 	b, err := lockGoBundle(r, dir, dest, opts)
 	if err != nil {
 		return err

@@ -1,7 +1,6 @@
 package copylock
 
 import (
-	"regexp"
 	"strings"
 
 	"golang.org/x/mod/modfile"
@@ -26,14 +25,19 @@ type dependency struct {
 
 const safeGoRedis = "v9.24.1"
 
+var (
+	lockGoRedis     = dependency{goRedisPath, "v9.7.3", safeGoRedis, safeGoRedis, goRedisNote}
+	productionRedis = dependency{goRedisPath, "v9.24.0", safeGoRedis, safeGoRedis, productionNote}
+)
+
 var lockGoDependencies = []dependency{
-	{goRedisPath, "v9.7.3", safeGoRedis, safeGoRedis, goRedisNote},
+	lockGoRedis,
 	{miniredisPath, "v2.17.0", "v2.17.0", "v2.38.0", " (tests only)"},
 	{testifyPath, "v1.8.0", "v1.8.0", "v1.11.1", " (tests only)"},
 }
 
 var productionDependencies = []dependency{
-	{goRedisPath, "v9.24.0", safeGoRedis, safeGoRedis, goRedisNote + productionNote},
+	productionRedis,
 	{miniredisPath, "v2.30.0", "v2.30.0", "v2.38.0", " (tests only)"},
 	{testifyPath, "v1.7.1", "v1.7.1", "v1.11.1", " (tests only)"},
 }
@@ -44,7 +48,7 @@ const goRedisNote = `
     This version needs Go 1.26. Those before v9.7.3 can admit two holders, and
     so can v9.16 to v9.23 on Redis Cloud and Redis Enterprise.`
 
-const productionNote = `
+const productionNote = goRedisNote + `
     A production lock needs v9.24 or later.`
 
 // accepts reports whether the copy can use a version of the dependency.
@@ -67,24 +71,6 @@ func goLineFor(goRedis string) string {
 		return "1.26.0"
 	}
 	return "1.24"
-}
-
-const overrideWarning = `
-Your go.work or a replace directive may select another go-redis, and some are
-unsafe. After the commands below, run "go list -m ` + goRedisPath + `",
-and look up the result under "go-redis versions" in docs/production.md.
-`
-
-// replacesGoRedis matches the text of a go.mod, because ParseLax skips replace directives.
-var replacesGoRedis = regexp.MustCompile(`(?m)^(replace |\t)` + goRedisPath + ` (\S+ )?=>`)
-
-// goRedisWarning returns "" unless something may override the go-redis in go.mod.
-func goRedisWarning(dest destination) string {
-	replaced := replacesGoRedis.Match(modfile.Format(dest.goMod.Syntax))
-	if replaced || enclosingWorkspace(dest.moduleRoot) != "" {
-		return overrideWarning
-	}
-	return ""
 }
 
 // oldClientWarning returns "" unless the module uses only an earlier major version of go-redis.

@@ -1,6 +1,7 @@
 package copylock
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -169,12 +170,45 @@ func TestGoLineIsRaisedForGoRedis(t *testing.T) {
 }
 
 func TestGoRedisThatMayBeOverriddenIsReported(t *testing.T) {
-	for file, text := range map[string]string{
-		goModFile:       "module shop\nreplace github.com/redis/go-redis/v9 => ../fork",
-		"../../go.work": "use .\nuse ./other\n",
+	for _, tc := range []struct {
+		file, text string
+		reported   bool
+	}{
+		{"../../go.work", "use .\nuse ./other\n", true},
+		{goModFile, "module shop\nreplace " + goRedisPath + " => ../fork", true},
+		{goModFile, "module shop\nreplace " + goRedisPath + " => example.com/fork/v9 v9.1.0", true},
+		{goModFile, "module shop\nreplace (\n\t" + goRedisPath + " v9.24.1 => ../fork\n)", true},
+		{goModFile, "module shop\nreplace " + goRedisPath + " v9.5.1 => ../fork", false},
+		{goModFile, "module shop\nreplace " + goRedisPath + " => " + goRedisPath + " v9.24.0", false},
+		{goModFile, "module shop\nreplace golang.org/x/sys => ../sys", false},
 	} {
 		f := newFixture(t)
-		f.write(file, text)
-		assert.Contains(t, f.mustLift(Options{}), "go list -m github.com/redis/go-redis/v9")
+		f.write(tc.file, tc.text)
+		out := f.mustLift(Options{})
+		assert.Equal(t, tc.reported, strings.Contains(out, "go list -m "+goRedisPath), tc.text)
+	}
+}
+
+func TestReplaceThatSelectsAnUnsafeGoRedisIsRefused(t *testing.T) {
+	for _, tc := range []struct{ command, old, new, drop string }{
+		{"copy", "", "v9.22.0", goRedisPath},
+		{"copy", "", "v9.14.1", ""},
+		{"lift", "", "v9.14.1", goRedisPath},
+		{"lift", "v9.24.1", "v9.22.0", goRedisPath + "@v9.24.1"},
+		{"lift", "v9.21.0", "v9.22.0", ""}, // It no longer applies after the upgrade.
+	} {
+		f := newRealFixture(t)
+		goMod := fmt.Sprintf("module shop\nrequire %s v9.21.0\nreplace %[1]s %s => %[1]s %[3]s\n",
+			goRedisPath, tc.old, tc.new)
+		f.write(goModFile, goMod)
+		_, err := commands[tc.command](f, Options{Force: true})
+		if tc.drop == "" {
+			assert.NoError(t, err, tc)
+			continue
+		}
+		require.Error(t, err, tc)
+		assert.Contains(t, err.Error()+"\n", "\n  go mod edit -dropreplace "+tc.drop+"\n")
+		assert.Equal(t, goMod, f.read(goModFile))
+		assert.NoDirExists(t, f.dest)
 	}
 }

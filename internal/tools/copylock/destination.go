@@ -94,7 +94,7 @@ func readGoMod(file string) (*modfile.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	goMod, err := modfile.ParseLax(file, []byte(text), nil)
+	goMod, err := modfile.Parse(file, []byte(text), nil)
 	if err != nil {
 		return nil, err
 	}
