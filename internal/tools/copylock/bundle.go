@@ -21,6 +21,7 @@ var packageComment = regexp.MustCompile(`\A// Package \w+ (?:(is )chapter \d+: )
 // bundle is the set of files to install, already adapted to their destination.
 type bundle struct {
 	files        gosource.Files
+	target       string // of make: "copy" or "lift"
 	sourceDir    string // "04-watchdog/production"
 	packageName  string
 	dependencies []dependency

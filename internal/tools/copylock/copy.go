@@ -100,6 +100,7 @@ func lockGoBundle(r *repo.Repo, dir string, dest destination, opts Options) (*bu
 	if err != nil {
 		return nil, err
 	}
+	b.target = "copy"
 	b.dependencies = lockGoDependencies
 	return b, b.gofmt()
 }

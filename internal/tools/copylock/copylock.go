@@ -7,6 +7,7 @@ package copylock
 import (
 	"fmt"
 	"io"
+	"path/filepath"
 
 	"example.com/redislock/internal/tools/repo"
 )
@@ -28,11 +29,21 @@ func rejectFlawed(ch repo.Chapter) error {
 	return nil
 }
 
+const ignoredDestination = `Nothing was changed.
+The go command ignores what is in %q, so "go mod tidy" would drop the copy's
+requirements. Choose another DEST, as in:
+
+  %s`
+
 // deliver writes the bundle, updates go.mod, and prints what changed and what to do next.
 func deliver(b *bundle, dest destination, opts Options, out io.Writer) error {
 	p, err := newPlan(dest, b)
 	if err != nil {
 		return err
+	}
+	if part := dest.ignoredPart(); part != "" && len(p.existing) == 0 {
+		opts.Dest = filepath.Join(dest.moduleRoot, "lock")
+		return fmt.Errorf(ignoredDestination, part, opts.commandLine(b.target))
 	}
 	if (len(p.existing) > 0 || len(p.conflicts) > 0) && !opts.Force {
 		return p.needsForceError()

@@ -170,3 +170,43 @@ func TestCommitNotesUncommittedChanges(t *testing.T) {
 	unzipped := &repo.Repo{Root: r.Path("03-three")}
 	assert.Equal(t, "unknown", commit(unzipped, ".", nil), "not the enclosing repository's commit")
 }
+
+func TestDestinationThatGoIgnoresIsRefused(t *testing.T) {
+	for dir, refused := range map[string]bool{
+		"_pkg/lock":          true,
+		"internal/.lock":     true,
+		"a/testdata/lock":    true,
+		"a/vendor/lock":      true,
+		"web/lock":           true,
+		"a/generated/lock":   true,
+		".":                  false,
+		"my_pkg/lock":        false,
+		"a/web/lock":         false,
+		"website/lock":       false,
+		"a/regenerated/lock": false,
+	} {
+		const goMod = "module shop\nignore ./web\nignore generated\n"
+		// The directories above the module do not matter.
+		root := filepath.Join(repotest.Dir(t, gosource.Files{"_work/go.mod": goMod}), "_work")
+		f := newFixture(t)
+		f.dest = filepath.Join(root, dir)
+		_, err := f.lift(Options{})
+		if !refused {
+			assert.NoError(t, err, dir)
+			continue
+		}
+		assert.ErrorContains(t, err, "\n  make lift CH=03 DEST="+quote(filepath.Join(root, "lock")), dir)
+		assert.NoDirExists(t, f.dest)
+		assert.Equal(t, goMod, repotest.ReadFile(t, filepath.Join(root, "go.mod")))
+	}
+}
+
+// Such a copy builds if the module imports it.
+func TestCopyInAnIgnoredDirectoryCanBeUpdated(t *testing.T) {
+	f := newFixture(t)
+	f.mustLift(Options{})
+	moved := f.path("../_lock")
+	require.NoError(t, os.Rename(f.dest, moved))
+	f.dest = moved
+	f.mustLift(Options{Force: true})
+}

@@ -54,6 +54,28 @@ func openDestination(r *repo.Repo, dir string) (destination, error) {
 	return d, nil
 }
 
+// ignoredPart returns the part of the destination's path that hides it from "./..." and from go mod
+// tidy, or "".
+func (d destination) ignoredPart() string {
+	if d.relative == "." {
+		return ""
+	}
+	for name := range strings.SplitSeq(d.relative, "/") {
+		if name[0] == '_' || name[0] == '.' || name == "testdata" || name == "vendor" {
+			return name
+		}
+	}
+	within := "/" + d.relative + "/"
+	for _, ignore := range d.goMod.Ignore {
+		dir := "/" + path.Clean(ignore.Path) + "/"
+		anyDepth := !strings.HasPrefix(ignore.Path, "./")
+		if strings.HasPrefix(within, dir) || anyDepth && strings.Contains(within, dir) {
+			return ignore.Path
+		}
+	}
+	return ""
+}
+
 // path returns the file system path of a file in the destination.
 func (d destination) path(name string) string {
 	return filepath.Join(d.moduleRoot, d.relative, name)
