@@ -255,7 +255,7 @@ func TestKeyPrefixReplacesDefault(t *testing.T) {
 		lock := mustLock(t, saferelease.New(client, saferelease.WithKeyPrefix(prefix)))
 		assert.Equal(t, name, lock.Key())
 		assert.True(t, server.Exists(prefix+name), "prefix %q", prefix)
-		assert.False(t, server.Exists(key))
+		assert.Equal(t, key == prefix+name, server.Exists(key), "prefix %q", prefix)
 
 		require.NoError(t, lock.Unlock(t.Context()))
 		assert.False(t, server.Exists(prefix+name), "prefix %q", prefix)

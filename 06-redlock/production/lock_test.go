@@ -379,7 +379,7 @@ func TestKeyPrefixReplacesDefault(t *testing.T) {
 		lock := mustLock(t, newLocker(t, client, redlock.WithKeyPrefix(prefix)))
 		assert.Equal(t, name, lock.Key())
 		assert.True(t, server.Exists(prefix+name), "prefix %q", prefix)
-		assert.False(t, server.Exists(key))
+		assert.Equal(t, key == prefix+name, server.Exists(key), "prefix %q", prefix)
 
 		require.NoError(t, lock.Extend(t.Context(), time.Hour))
 		assert.Equal(t, time.Hour, server.TTL(prefix+name))

@@ -383,7 +383,7 @@ func TestKeyPrefixReplacesDefault(t *testing.T) {
 		lock := mustLock(t, newLocker(t, client, failover.WithKeyPrefix(prefix)))
 		assert.Equal(t, name, lock.Key())
 		assert.True(t, server.Exists(prefix+name), "prefix %q", prefix)
-		assert.False(t, server.Exists(key))
+		assert.Equal(t, key == prefix+name, server.Exists(key), "prefix %q", prefix)
 
 		require.NoError(t, lock.Extend(t.Context(), time.Hour))
 		assert.Equal(t, time.Hour, server.TTL(prefix+name))
@@ -507,8 +507,8 @@ func TestFenceIsHighestCounterOfQuorum(t *testing.T) {
 
 	lock := mustLock(t, newQuorumLocker(t, clients))
 	assert.Equal(t, base+42, lock.Fence())
-	servers[0].CheckGet(t, counterKey, fmt.Sprint(base+42))
-	servers[1].CheckGet(t, counterKey, fmt.Sprint(base+42))
+	assertCounter(t, servers[0], base+42)
+	assertCounter(t, servers[1], base+42)
 }
 
 func TestFenceIsRejectedByNodeWithNewHolder(t *testing.T) {
@@ -517,7 +517,7 @@ func TestFenceIsRejectedByNodeWithNewHolder(t *testing.T) {
 
 	_, err := newQuorumLocker(t, clients).TryLock(t.Context(), name, ttl)
 	assert.ErrorIs(t, err, failover.ErrNotAcquired)
-	servers[0].CheckGet(t, counterKey, fmt.Sprint(base+1))
+	assertCounter(t, servers[0], base+1)
 }
 
 func TestFenceIsRejectedByNodeWithHigherCounter(t *testing.T) {
@@ -526,7 +526,7 @@ func TestFenceIsRejectedByNodeWithHigherCounter(t *testing.T) {
 
 	_, err := newQuorumLocker(t, clients).TryLock(t.Context(), name, ttl)
 	assert.ErrorIs(t, err, failover.ErrNotAcquired)
-	servers[0].CheckGet(t, counterKey, fmt.Sprint(base+100))
+	assertCounter(t, servers[0], base+100)
 }
 
 // Redis Cluster hashes "a" and "{a}" to the same slot, but they are different locks.
@@ -577,13 +577,20 @@ func TestGuardReportsUnknownOutcomeAfterLostReply(t *testing.T) {
 	assert.NotErrorIs(t, err, failover.ErrStale)
 }
 
-const counterKey = "fence:{lock:order:1}"
+// counterKey returns the key of the fencing counter, whose form depends on the key prefix.
+func counterKey(t *testing.T, server *miniredis.Miniredis) string {
+	return newLocker(t, connect(t, server)).CounterKey(name)
+}
+
+func assertCounter(t *testing.T, server *miniredis.Miniredis, want int64) {
+	server.CheckGet(t, counterKey(t, server), fmt.Sprint(want))
+}
 
 // base is a counter that is ahead of any clock, so that each acquisition adds exactly 1.
 const base int64 = 1 << 52
 
 func setCounter(t *testing.T, server *miniredis.Miniredis, value int64) {
-	assert.NoError(t, server.Set(counterKey, fmt.Sprint(value)))
+	assert.NoError(t, server.Set(counterKey(t, server), fmt.Sprint(value)))
 }
 
 // startDivergedNodes starts three nodes. The last is down, so a quorum needs the first two, and
