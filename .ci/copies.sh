@@ -114,13 +114,13 @@ test_lifted_locks() {
   local dir oldest=('github.com/redis/go-redis/v9 v9.24.0' "${outdated[@]}")
   trap stop_redis_servers EXIT
   start_redis_servers 3
-  test_lifted_lock 03 '' 'github.com/redis/go-redis/v9 v9.22.0'  # is upgraded
-  test_lifted_lock fair '' 'github.com/redis/go-redis/v9 v9.0.5' # is upgraded
+  test_lifted_lock 03 '' 'github.com/redis/go-redis/v9 v9.22.0'
+  KEY_PREFIX='{shop}:' test_lifted_lock fair '' 'github.com/redis/go-redis/v9 v9.0.5'
   for dir in 0[4-9]-*; do
-    test_lifted_lock "${dir%%-*}" monitor
+    KEY_PREFIX='{shop}:' test_lifted_lock "${dir%%-*}" monitor
   done
   for dir in 0[3-9]-* fair; do
-    test_lifted_lock "${dir%%-*}" '' "${oldest[@]}"
+    KEY_PREFIX='' test_lifted_lock "${dir%%-*}" '' "${oldest[@]}"
   done
   test_lifted_lock 04 monitor "${oldest[@]}" 'github.com/prometheus/client_golang v1.0.0'
 }
@@ -156,4 +156,36 @@ test_lifted_lock() (
   passes=$(grep -c -e '^--- PASS' test.log)
   echo "$passes tests ran"
   [ "$passes" -gt 1 ]
+)
+
+# A service that was lifted from a release, and given another prefix by hand, must exclude its old
+# build after an update. Its audit must find its lock.
+test_update_keeps_keys() (
+  release=23bf499e
+  if ! git cat-file -e "$release"; then
+    echo "skipped: $release is not in the git history"
+    [ "${REDISLOCK_REQUIRE_HISTORY:-}" != 1 ]
+    return
+  fi
+  trap stop_redis_servers EXIT
+  start_redis_servers 1
+  REDIS_ADDR=${redis_addrs[0]}
+  export REDIS_ADDR
+  module=$(new_module 1.26)
+  cp internal/tools/copylock/testdata/service.go "$module"
+
+  git archive --prefix=release/ "$release" | tar -x -C "$scratch"
+  make -C "$scratch/release" lift CH=04 DEST="$module/lock" PKG=lock
+  sed -i 's/keyPrefix:  "lock:"/keyPrefix:  "shop:"/' "$module/lock/options.go"
+  go mod tidy -C "$module"
+  go build -C "$module" -o old
+
+  make lift CH=04 DEST="$module/lock" WITH=monitor FORCE=1
+  cd "$module"
+  go mod tidy
+  go build -o new
+  go build -o audit ./lock/monitor/audit
+  [ "$(./old ./new echo acquired)" = busy ]
+  [ "$(./new ./old echo acquired)" = busy ]
+  ./new ./audit -addr "$REDIS_ADDR" | grep '"shop:job"'
 )

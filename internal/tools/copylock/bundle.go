@@ -28,7 +28,6 @@ type bundle struct {
 	withMonitor  bool
 	advice       string // printed after the commands that test the copy
 	prefix       string // of the lock's keys
-	prefixAdvice string // printed with a warning about the keys
 }
 
 // newBundle adds the licence to code from dir, marks each file's origin and renames the package.
@@ -52,6 +51,20 @@ func newBundle(r *repo.Repo, dir string, code gosource.Files, packageName string
 // isCode reports whether name is a Go file other than a test.
 func isCode(name string) bool {
 	return strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go")
+}
+
+// isLockCode reports whether name is a Go file, but neither a test nor part of the monitor.
+func isLockCode(name string) bool { return isCode(name) && path.Dir(name) == "." }
+
+// lockDecls returns the declarations in a lock's code. It skips files with syntax errors.
+func lockDecls(files gosource.Files) (all []gosource.Decl) {
+	for name, text := range files {
+		if isLockCode(name) {
+			decls, _ := gosource.Files{name: text}.Decls()
+			all = append(all, decls...)
+		}
+	}
+	return all
 }
 
 func renamePackage(text, name string) string {

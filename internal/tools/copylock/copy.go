@@ -16,12 +16,7 @@ import (
 
 const copyExample = "For example:\n  make copy CH=04 DEST=../shop/lock PKG=lock"
 
-const copyAdvice = `docs/lifting.md shows how to call it, and what to do before you deploy.
-
-A lock named "invoice" has the Redis key %q.
-`
-
-const copyPrefixAdvice = "To keep a prefix other than %q, repeat the command with KEY_PREFIX.\n"
+const copyAdvice = "docs/lifting.md shows how to call it, and what to do before you deploy.\n"
 
 // Copy copies a chapter's lock.go.
 func Copy(r *repo.Repo, opts Options, out io.Writer) error {
@@ -45,17 +40,6 @@ func Copy(r *repo.Repo, opts Options, out io.Writer) error {
 	b, err := lockGoBundle(r, dir, dest, opts)
 	if err != nil {
 		return err
-	}
-	prefix, err := choosePrefix(dest, opts)
-	if err != nil {
-		return err
-	}
-	if err := b.setPrefix(prefix); err != nil {
-		return err
-	}
-	b.advice += fmt.Sprintf(copyAdvice, prefix+"invoice")
-	if opts.KeyPrefix == nil {
-		b.prefixAdvice = fmt.Sprintf(copyPrefixAdvice, prefix)
 	}
 	return deliver(b, dest, opts, out)
 }
@@ -102,7 +86,8 @@ func lockGoBundle(r *repo.Repo, dir string, dest destination, opts Options) (*bu
 	}
 	b.target = "copy"
 	b.dependencies = lockGoDependencies
-	return b, b.gofmt()
+	b.advice = copyAdvice
+	return b, nil
 }
 
 // courseRemarks removes from the comments what makes sense only in the course.

@@ -2,8 +2,6 @@ package copylock
 
 import (
 	"cmp"
-	"go/scanner"
-	"go/token"
 	"io"
 	"strings"
 	"testing"
@@ -115,20 +113,4 @@ func TestCopyRejectsInvalidOptions(t *testing.T) {
 	}
 	assert.NoDirExists(t, f.dest)
 	assert.Equal(t, "module example.com/shop\n", f.read(goModFile))
-}
-
-// tokens returns Go code without its comments and layout.
-func tokens(text string) string {
-	var s scanner.Scanner
-	s.Init(token.NewFileSet().AddFile("", -1, len(text)), []byte(text), nil, 0)
-	var out strings.Builder
-	for {
-		_, tok, literal := s.Scan()
-		if tok == token.EOF {
-			return out.String()
-		}
-		if tok != token.SEMICOLON {
-			out.WriteString(" " + cmp.Or(literal, tok.String()))
-		}
-	}
 }

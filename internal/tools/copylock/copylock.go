@@ -1,13 +1,13 @@
 // Package copylock implements make copy, for a chapter's lock.go, and make lift, for a production
 // lock. It copies the lock, with its tests and licence, into another Go module, adds its
 // dependencies to that module's go.mod, and updates earlier copies. It never discards a file unless
-// that file is exactly what it once wrote.
+// that file is exactly what it once wrote, and never guesses the keys of a lock that it replaces.
 package copylock
 
 import (
+	"cmp"
 	"fmt"
 	"io"
-	"path/filepath"
 
 	"example.com/redislock/internal/tools/repo"
 )
@@ -29,26 +29,29 @@ func rejectFlawed(ch repo.Chapter) error {
 	return nil
 }
 
-const ignoredDestination = `Nothing was changed.
-The go command ignores what is in %q, so "go mod tidy" would drop the copy's
-requirements. Choose another DEST, as in:
-
-  %s`
-
 // deliver writes the bundle, updates go.mod, and prints what changed and what to do next.
 func deliver(b *bundle, dest destination, opts Options, out io.Writer) error {
+	draft, err := newPlan(dest, b) // The prefix depends on the files that the bundle displaces.
+	if err != nil {
+		return err
+	}
+	earlier := findEarlierLock(draft)
+	prefix := cmp.Or(opts.KeyPrefix, earlier.prefix, new(defaultPrefix))
+	if err := b.setPrefix(*prefix); err != nil {
+		return err
+	}
+	if err := b.gofmt(); err != nil {
+		return err
+	}
 	p, err := newPlan(dest, b)
 	if err != nil {
 		return err
 	}
-	if part := dest.ignoredPart(); part != "" && len(p.existing) == 0 {
-		opts.Dest = filepath.Join(dest.moduleRoot, "lock")
-		return fmt.Errorf(ignoredDestination, part, opts.commandLine(b.target))
+	if err := refusal(p, earlier, opts); err != nil {
+		return err
 	}
-	if (len(p.existing) > 0 || len(p.conflicts) > 0) && !opts.Force {
-		return p.needsForceError()
-	}
-	defer fmt.Fprint(out, p.keyWarning) // last, where it is seen, and even after a failure
+	// The warnings come last, where they are seen, and even after a failure.
+	defer fmt.Fprint(out, keyWarning(earlier, b)+storageWarning(earlier, b))
 	if err := p.apply(); err != nil {
 		return err
 	}

@@ -24,13 +24,20 @@ type fixture struct {
 	dest string
 }
 
+const miniatureOptions = `package three
+
+type Option int
+
+func defaultOptions() any { return options{keyPrefix: "lock:", retries: 1} }
+`
+
 func newFixture(t *testing.T) *fixture {
 	r := repotest.New(t, gosource.Files{
 		"LICENSE":          "MIT License\n",
 		"03-three/lock.go": "package three\n",
 		"03-three/production/lock.go": "// Package three is a lock.\npackage three\n\n" +
 			"func New(nodes []int) {}\n",
-		"03-three/production/options.go": "package three\n\ntype Option int\n",
+		"03-three/production/options.go": miniatureOptions,
 		"03-three/production/lock_test.go": "package three_test\n\n" +
 			"import \"example.com/redislock/03-three/production\"\n",
 		"03-three/production/scenarios_test.go": "package three_test\n",

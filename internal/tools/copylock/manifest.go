@@ -13,7 +13,7 @@ import (
 	"example.com/redislock/internal/tools/gosource"
 )
 
-// manifestFile is written beside the lock, in the format of sha256sum.
+// manifestFile is written beside the lock, in the format of sha256sum. Its comments hold a record.
 const manifestFile = "redislock.sum"
 
 // manifest maps the name of each file that was copied to the checksums that it may have while
@@ -29,7 +29,7 @@ func parseManifest(text string) (m manifest, valid bool) {
 	valid = true
 	for _, line := range gosource.Lines(text) {
 		line = strings.TrimSpace(line)
-		if line == "" {
+		if line == "" || recordLine.MatchString(line) {
 			continue
 		}
 		match := manifestLine.FindStringSubmatch(line)
@@ -58,5 +58,29 @@ func (m manifest) String() string {
 	}
 	return text.String()
 }
+
+// record says which lock was copied, and with which key prefix.
+type record struct {
+	lock   string // its directory in this repository
+	prefix string
+}
+
+const recordFormat = "# lock: %s\n# key prefix: %q\n"
+
+var recordLine = regexp.MustCompile(`^# (lock|key prefix): `)
+
+// parseRecord returns nil unless the text of a manifest starts with a record.
+func parseRecord(text string) *record {
+	var r record
+	if _, err := fmt.Sscanf(text, recordFormat, &r.lock, &r.prefix); err != nil {
+		return nil
+	}
+	return &r
+}
+
+func (r record) String() string { return fmt.Sprintf(recordFormat, r.lock, r.prefix) }
+
+// isProduction relies on a lock.go being in the chapter's own directory.
+func (r record) isProduction() bool { return strings.Contains(r.lock, "/") }
 
 func checksum(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }

@@ -2,8 +2,8 @@ package copylock
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -14,60 +14,57 @@ import (
 
 const defaultPrefix = "lock:"
 
-var errPrefixNeeded = errors.New("nothing was changed, because your copy's key prefix " +
-	"could not be read: repeat the command with KEY_PREFIX set to that prefix")
-
-// choosePrefix keeps the prefix of an earlier copy, unless KEY_PREFIX is set.
-func choosePrefix(dest destination, opts Options) (string, error) {
-	if opts.KeyPrefix != nil {
-		return *opts.KeyPrefix, nil
-	}
-	files := dest.goFiles()
-	if previous, ok := readPrefix(files); ok {
-		return previous, nil
-	}
-	if opts.Force && strings.Contains(joinCode(files), lockGoMarker) {
-		return "", errPrefixNeeded
-	}
-	return defaultPrefix, nil
-}
-
-// setPrefix edits the key prefix of lock.go, and the key that its tests expect.
+// setPrefix edits the key prefix of the lock and the monitor, and the keys that the tests use.
 func (b *bundle) setPrefix(prefix string) error {
+	if original, ok := readPrefix(b.files); !ok || original != defaultPrefix {
+		return fmt.Errorf("the key prefix in %s is no longer %q: "+
+			"undo that edit, and set KEY_PREFIX instead", b.sourceDir, defaultPrefix)
+	}
 	if _, fenced := b.files["storage.go"]; fenced && strings.Contains(prefix, "}") {
 		return fmt.Errorf("this lock cannot have the key prefix %q: with a closing brace, "+
 			"a key and its fencing counter would be in different Redis Cluster slots", prefix)
 	}
 	b.prefix = prefix
-	return errors.Join(
-		b.replaceString("lock.go", defaultPrefix, prefix),
-		b.replaceString("lock_test.go", defaultPrefix+"order:1", prefix+"order:1"),
+	inCode := strings.NewReplacer(
+		`"lock:"`, strconv.Quote(prefix),
+		`"lock:*"`, fmt.Sprintf("KeyPattern(%q)", prefix), // the monitor's default
 	)
-}
-
-// replaceString changes the value of a string literal that occurs once in a file.
-func (b *bundle) replaceString(file, from, to string) error {
-	if strings.Count(b.files[file], strconv.Quote(from)) != 1 {
-		return fmt.Errorf("%s/%s must contain %q exactly once", b.sourceDir, file, from)
+	inTests := strings.NewReplacer(
+		`"lock:order:1"`, strconv.Quote(prefix+"order:1"),
+		`"lock:smoke-test"`, strconv.Quote(prefix+"smoke-test"),
+	)
+	for name, text := range b.files {
+		if isCode(name) {
+			b.files[name] = inCode.Replace(text)
+		} else if path.Ext(name) == ".go" {
+			b.files[name] = inTests.Replace(text)
+		}
 	}
-	b.files[file] = strings.Replace(b.files[file], strconv.Quote(from), strconv.Quote(to), 1)
 	return nil
 }
 
 const stringLiteral = `"(?:[^"\\]|\\.)*"` + "|`[^`]*`"
 
-// keyStatement matches `key := "lock:" + name` and `key, token := "lock:"+name,`. It captures the
-// prefix, which the user may have deleted.
+// keyStatement matches `key := "lock:" + name` and `key, token := "lock:"+name,`, even if the user
+// has deleted the prefix.
 var keyStatement = regexp.MustCompile(
 	`(?m)^\s*key(?:, token)? := (?:(` + stringLiteral + `) *\+ *)?name *(?:,|//|$)`)
 
-// readPrefix returns the key prefix of the lock.go among files, even if it was copied by hand.
+// prefixPatterns capture the prefix in the functions that can define it.
+var prefixPatterns = map[string]*regexp.Regexp{
+	// lock.go
+	"Do":      keyStatement,
+	"TryLock": keyStatement,
+	// A production lock, with and without WithKeyPrefix
+	"defaultOptions": regexp.MustCompile(`keyPrefix: *(` + stringLiteral + `),`),
+	"redisKey":       regexp.MustCompile(`\{ return (` + stringLiteral + `) \+ key \}`),
+}
+
+// readPrefix returns the key prefix of the lock among files, even if it was copied by hand.
 func readPrefix(files gosource.Files) (prefix string, ok bool) {
 	var literals []string
-	for name, text := range files {
-		if isCode(name) {
-			literals = append(literals, prefixLiterals(text)...)
-		}
+	for _, d := range lockDecls(files) {
+		literals = append(literals, prefixLiterals(d)...)
 	}
 	if len(slices.Compact(literals)) != 1 { // There is none, or they disagree.
 		return "", false
@@ -76,16 +73,14 @@ func readPrefix(files gosource.Files) (prefix string, ok bool) {
 	return prefix, err == nil
 }
 
-// prefixLiterals returns the quoted prefixes in a file's TryLock and Do.
-func prefixLiterals(text string) (literals []string) {
-	decls, _ := gosource.Files{"": text}.Decls() // After a syntax error, the prefix is unknown.
-	for _, d := range decls {
-		if d.Name != "TryLock" && d.Name != "Do" {
-			continue
-		}
-		for _, match := range keyStatement.FindAllStringSubmatch(d.String(), -1) {
-			literals = append(literals, cmp.Or(match[1], `""`))
-		}
+// prefixLiterals returns the quoted prefixes that a declaration defines.
+func prefixLiterals(d gosource.Decl) (literals []string) {
+	pattern, ok := prefixPatterns[d.Name]
+	if !ok {
+		return nil
+	}
+	for _, match := range pattern.FindAllStringSubmatch(d.String(), -1) {
+		literals = append(literals, cmp.Or(match[1], `""`))
 	}
 	return literals
 }

@@ -2,18 +2,45 @@ package copylock
 
 import (
 	"fmt"
+	"os"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
+// assertPrefix checks the prefix in the copy's code, in its tests and in what was printed.
+func (f *fixture) assertPrefix(prefix, out string) {
+	f.t.Helper()
+	if exists(f.path("options.go")) {
+		assert.Contains(f.t, f.read("options.go"), "keyPrefix:  "+strconv.Quote(prefix)+",")
+		assert.Contains(f.t, f.read(smokeFile), strconv.Quote(prefix+"smoke-test"))
+	} else {
+		assert.Contains(f.t, f.read("lock.go"), ":= "+strconv.Quote(prefix))
+	}
+	assert.Contains(f.t, f.read("lock_test.go"), " = "+strconv.Quote(prefix+"order:1"))
+	assert.Contains(f.t, out, `named "invoice" has the Redis key `+strconv.Quote(prefix+"invoice"))
+}
+
+// forgetRecord leaves only the checksums in the manifest, as in the first releases that had one.
+func (f *fixture) forgetRecord() {
+	checksums, _ := parseManifest(f.read(manifestFile))
+	f.write(manifestFile, checksums.String())
+}
+
 func TestDefaultPrefix(t *testing.T) {
-	out := newRealFixture(t).mustCopy(Options{})
-	assert.Contains(t, out, `named "invoice" has the Redis key "lock:invoice"`)
-	assert.NotContains(t, out, "WARNING")
+	for _, run := range commands {
+		f := newRealFixture(t)
+		out, err := run(f, Options{})
+		require.NoError(t, err)
+		f.assertPrefix("lock:", out)
+		assert.NotContains(t, out, "WARNING")
+	}
 }
 
 func TestPrefixArrivesUnchangedAndSurvivesAnUpdate(t *testing.T) {
@@ -24,28 +51,77 @@ func TestPrefixArrivesUnchangedAndSurvivesAnUpdate(t *testing.T) {
 		"06": "Chapter 1 é.\n",
 		"07": "lock:a:",
 	} {
-		f := newRealFixture(t)
-		for _, opts := range []Options{{Lock: lock, KeyPrefix: &prefix}, {Lock: lock, Force: true}} {
-			out := f.mustCopy(opts)
-			assert.Contains(t, f.read("lock.go"), ":= "+strconv.Quote(prefix))
-			assert.Contains(t, f.read("lock_test.go"), "key  = "+strconv.Quote(prefix+"order:1"))
-			assert.Contains(t, out, "Redis key "+strconv.Quote(prefix+"invoice"))
-			assert.NotContains(t, out, "WARNING")
+		for _, run := range commands {
+			f := newRealFixture(t)
+			check := func(opts Options) {
+				out, err := run(f, opts)
+				require.NoError(t, err)
+				f.assertPrefix(prefix, out)
+				assert.NotContains(t, out, "WARNING")
+			}
+			check(Options{Lock: lock, KeyPrefix: &prefix})
+			check(Options{Lock: lock, Force: true})
+			f.forgetRecord()
+			check(Options{Lock: lock, Force: true})
+			assert.NoDirExists(t, f.path(backupRoot))
 		}
-		assert.NoDirExists(t, f.path(backupRoot))
+	}
+}
+
+func TestRecordedPrefixNeedsNoCode(t *testing.T) {
+	f := newRealFixture(t)
+	f.mustLift(Options{KeyPrefix: new("shop:")})
+	assert.Contains(t, f.read(manifestFile),
+		"# lock: 03-safe-release/production\n# key prefix: \"shop:\"\n")
+	require.NoError(t, os.Remove(f.path("options.go")))
+	f.assertPrefix("shop:", f.mustLift(Options{Force: true}))
+
+	f.forgetRecord()
+	require.NoError(t, os.Remove(f.path("options.go")))
+	f.assertNeedsPrefix("lift", Options{Force: true}, "<prefix>")
+}
+
+func TestEditedPrefixIsKept(t *testing.T) {
+	for _, tc := range []struct{ commit, file, from, to, prefix string }{
+		{"9324c4e", "lock.go", `"lock:" + key`, `"shop:" + key`, "shop:"},
+		{"e31c5a0", "options.go", `"lock:" + key`, `"" + key`, ""},
+		{"current", "options.go", `"lock:",`, `"lock: ",`, "lock: "},
+		{"current", "options.go", `"lock:",`, "``,", ""},
+	} {
+		f := newCopy(t, tc.commit)
+		f.edit(tc.file, tc.from, tc.to)
+		out := f.mustLift(Options{Force: true})
+		f.assertPrefix(tc.prefix, out)
+		assert.NotContains(t, out, "WARNING", tc)
+		f.assertPrefix(tc.prefix, f.mustLift(Options{Force: true}))
+	}
+}
+
+// The edited file also differs from its successor, so only its checksum can vouch for the rest.
+func TestEditedPrefixIsKeptInAFileThatHasChangedSince(t *testing.T) {
+	for _, occurrences := range []int{1, -1} { // with and without the comment that quotes it
+		f := newRealFixture(t)
+		f.mustLift(Options{Lock: "fair", KeyPrefix: new("a:")})
+		f.write("options.go", strings.Replace(f.read("options.go"), `"a:"`, `"b:"`, occurrences))
+		f.assertPrefix("b:", f.mustLift(Options{Lock: "03", Force: true}))
 	}
 }
 
 func TestNewPrefixIsAnnounced(t *testing.T) {
 	for _, prefix := range []string{"", "lock:"} {
-		f := newRealFixture(t)
-		f.mustCopy(Options{KeyPrefix: new("shop:")})
-		want := fmt.Sprintf(`WARNING: the key prefix changes from "shop:" to %q`, prefix)
+		for _, run := range commands {
+			f := newRealFixture(t)
+			_, err := run(f, Options{KeyPrefix: new("shop:")})
+			require.NoError(t, err)
+			want := fmt.Sprintf(`WARNING: the key prefix changes from "shop:" to %q`, prefix)
 
-		_, err := f.copy(Options{KeyPrefix: &prefix})
-		assert.ErrorContains(t, err, want)
-		assert.Contains(t, f.mustCopy(Options{KeyPrefix: &prefix, Force: true}), want)
-		assert.Contains(t, f.read("lock.go"), strconv.Quote(prefix)+"+name")
+			_, err = run(f, Options{KeyPrefix: &prefix})
+			assert.ErrorContains(t, err, want)
+			out, err := run(f, Options{KeyPrefix: &prefix, Force: true})
+			require.NoError(t, err)
+			assert.Contains(t, out, want)
+			f.assertPrefix(prefix, out)
+		}
 	}
 }
 
@@ -63,58 +139,50 @@ func TestHandMadeCopyKeepsItsPrefix(t *testing.T) {
 		f.write("unfinished.go", "package watchdog\n\nfunc x( {")
 		edited := f.read("lock.go")
 
-		assert.Contains(t, f.mustCopy(Options{Force: true}), checkYourEdits)
-		assert.Contains(t, f.read("lock.go"), strconv.Quote(prefix)+"+name")
+		f.assertPrefix(prefix, f.mustCopy(Options{Force: true}))
 		assert.Equal(t, edited, f.read("_lift-backup/1/lock.go"))
-	}
-}
-
-func TestUnreadablePrefixMustBeGiven(t *testing.T) {
-	for _, key := range []string{`prefix+name`, `"shop:"+name+":v2"`, "\n<<<<<<< HEAD\n"} {
-		f := newHandMadeCopy(t, key)
-		_, err := f.copy(Options{Force: true})
-		assert.ErrorIs(t, err, errPrefixNeeded)
-		assert.Contains(t, f.read("lock.go"), key)
-		assert.Contains(t, f.mustCopy(Options{Force: true, KeyPrefix: new("shop:")}), keysMayChange)
-	}
-}
-
-func TestLiftOverAHandMadeCopy(t *testing.T) {
-	for key, want := range map[string]string{
-		`"shop:"+name`:       `from "shop:" to "lock:"`,
-		`"lock:"+name+":v2"`: keysMayChange,
-		`"lock:"+name`:       checkYourEdits,
-	} {
-		f := newHandMadeCopy(t, key)
-		f.write("lease_test.go", repotest.ReadFile(t, f.repo.Path("04-watchdog/lease_test.go")))
-		assert.Contains(t, f.mustLift(Options{Force: true}), want)
-		assert.NoFileExists(t, f.path("lease_test.go"), "it would no longer compile")
-		assert.FileExists(t, f.path("_lift-backup/1/lease_test.go"))
 	}
 }
 
 func TestUnrelatedCodeDoesNotSetThePrefix(t *testing.T) {
 	f := newRealFixture(t)
-	f.write("cache.go", "package lock\n\nfunc (c cache) Do() {\n\tkey := \"cache:\" + name\n}\n")
+	f.write("cache.go", "package lock\n\nfunc (c cache) Do() {\n\tkey := \"cache:\" + name\n}\n\n"+
+		"func defaultOptions() any { return options{keyPrefix: \"cache:\", size: 1} }\n")
 	out := f.mustCopy(Options{})
-	assert.Contains(t, out, `"lock:invoice"`)
+	f.assertPrefix("lock:", out)
 	assert.NotContains(t, out, "WARNING")
 }
 
-func TestSwitchingBetweenCopyAndLiftWarnsAboutTheKeys(t *testing.T) {
+func TestLiftKeepsThePrefixOfALockGo(t *testing.T) {
 	for _, lock := range []string{"03", "04", "06", "07"} {
 		f := newRealFixture(t)
 		f.mustCopy(Options{Lock: lock, KeyPrefix: new("shop:")})
-		update := Options{Lock: lock, Force: true}
-		assert.Regexp(t, `(?s)from "shop:".*WithKeyPrefix`, f.mustLift(update))
-		// The production lock's callers may have passed WithKeyPrefix.
-		assert.Contains(t, f.mustCopy(update), keysMayChange)
-		assert.NotContains(t, f.mustLift(update), "WARNING")
+		out := f.mustLift(Options{Lock: lock, Force: true})
+		f.assertPrefix("shop:", out)
+		assert.NotContains(t, out, "WARNING")
 	}
 }
 
-func TestLiftWarnsThatItIgnoresThePrefix(t *testing.T) {
-	out := newFixture(t).mustLift(Options{KeyPrefix: new("")})
-	assert.Contains(t, out, "make lift ignores KEY_PREFIX")
-	assert.Contains(t, out, `WithKeyPrefix("")`)
+func TestMonitorGetsThePrefix(t *testing.T) {
+	f := newRealFixture(t)
+	f.mustLift(Options{With: "monitor", KeyPrefix: new("shop:")})
+	f.mustLift(Options{With: "monitor", Force: true})
+	files, err := gosource.ReadTree(f.path("monitor"), ".go")
+	require.NoError(t, err)
+	var code string
+	for _, text := range files {
+		code += tokens(text)
+	}
+	assert.Regexp(t, `"shop:"`, code)
+	assert.NotRegexp(t, `"lock:[^ ]`, code)
+}
+
+func TestRepositoryWithAnotherPrefixIsRejected(t *testing.T) {
+	f := newFixture(t)
+	require.NoError(t, gosource.Files{
+		"03-three/production/options.go": strings.Replace(miniatureOptions, "lock:", "shop:", 1),
+	}.Write(f.repo.Root))
+	_, err := f.lift(Options{})
+	assert.ErrorContains(t, err, "set KEY_PREFIX instead")
+	assert.NoDirExists(t, f.dest)
 }

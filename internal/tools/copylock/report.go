@@ -1,7 +1,6 @@
 package copylock
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -11,32 +10,11 @@ import (
 
 func fileList(names []string) string { return term.Wrap(strings.Join(names, ", "), "  ") }
 
-func (p *plan) needsForceError() error {
-	message := "Nothing was changed.\n"
-	if len(p.existing) > 0 {
-		message += "These files already exist in " + p.dest.path(".") + ":\n" + fileList(p.existing)
-	}
-	if len(p.toBackUp) > 0 {
-		message += "You wrote or edited:\n" + fileList(p.toBackUp)
-	}
-	message += conflictList(p.conflicts) + "\n"
-	switch {
-	case len(p.toBackUp) > 0:
-		message += "Unless you are updating a copy, choose another DEST.\n" +
-			"To replace the files, add FORCE=1. Yours will be saved in " + p.backupDir + ".\n"
-	case len(p.conflicts) > 0:
-		message += "Choose another DEST, or add FORCE=1 to copy the lock anyway.\n"
-	default:
-		message += "All are unmodified copies. Add FORCE=1 to replace them.\n"
-	}
-	return errors.New(strings.TrimSuffix(message+p.keyWarning, "\n"))
-}
-
 func printChanges(out io.Writer, p *plan) {
 	b := p.bundle
 	fmt.Fprintf(out, "Copied %s to %s as package %s:\n%s",
 		b.sourceDir, p.dest.path("."), b.packageName, fileList(b.files.Names()))
-	fmt.Fprintf(out, "Commit them, and %s beside them: it lets an update detect your edits.\n",
+	fmt.Fprintf(out, "Commit them, and %s beside them: an update needs it.\n",
 		manifestFile)
 	if len(p.obsolete) > 0 {
 		fmt.Fprintf(out, "\nRemoved these files of the previous copy:\n%s", fileList(p.obsolete))
@@ -81,4 +59,5 @@ func printNextSteps(out io.Writer, dest destination, b *bundle) {
 		fmt.Fprintln(out, `The tests are left out if "go version" prints 1.24. The lock still builds.`)
 	}
 	fmt.Fprint(out, b.advice)
+	fmt.Fprintf(out, "\nA lock named \"invoice\" has the Redis key %q.\n", b.prefix+"invoice")
 }
