@@ -8,9 +8,9 @@ ignore ./exercise // the reader's unfinished work
 
 require (
 	github.com/alicebob/miniredis/v2 v2.40.0
+	github.com/aymanbagabas/go-udiff v0.4.2 // for make diff
 	github.com/creack/pty v1.1.24 // for the test of go test in a terminal
 	github.com/lib/pq v1.12.3 // for tests on a real PostgreSQL; no lock needs it
-	github.com/pmezard/go-difflib v1.0.0 // for make diff
 	github.com/prometheus/client_golang v1.25.0
 	github.com/prometheus/client_model v0.6.3
 	github.com/prometheus/common v0.72.0

@@ -75,7 +75,7 @@ func Show(r *repo.Repo, ch repo.Chapter, n int, out io.Writer, pen term.Pen) err
 		return err
 	}
 	fmt.Fprintln(out, pen.Bold(m.Decl+" in "+ch.CodeDir+"/"+mutant.File))
-	textdiff.Render(out, mutant.Diff, pen)
+	textdiff.Print(out, mutant.Diff, pen)
 
 	result, err := testWith(r, ch, mutant.Code, oneTest(r, ch, m.Fails[0]))
 	if err != nil {

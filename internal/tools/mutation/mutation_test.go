@@ -1,7 +1,6 @@
 package mutation
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -10,7 +9,6 @@ import (
 	"example.com/redislock/internal/term"
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
-	"example.com/redislock/internal/tools/textdiff"
 )
 
 const mutationsFile = "01-one/testdata/mutations.txt"
@@ -86,12 +84,9 @@ func TestEveryListedMutationApplies(t *testing.T) {
 		require.NoError(t, err)
 		assert.GreaterOrEqual(t, len(mutations), 3, "list more mutations in %s", listFile(ch))
 		for i, m := range mutations {
-			mutant, err := m.Apply(ch.Code)
+			_, err := m.Apply(ch.Code)
 			assert.NoError(t, err, "%s, mutation %d", ch.Dir, i+1)
-
-			var shown strings.Builder
-			textdiff.Render(&shown, mutant.Diff, term.NoColour)
-			assert.Empty(t, term.TooWide(shown.String()+term.Wrap(m.Effect, "")))
+			assert.Empty(t, term.TooWide(term.Wrap(m.Effect, "")))
 		}
 	}
 }

@@ -30,3 +30,9 @@ func TestHunkHeaderNamesTheDeclaration(t *testing.T) {
 func TestCompact(t *testing.T) {
 	assert.Equal(t, " b\n-c\n d\n ...\n g\n+h\n", Compact(letters("abcdefg"), letters("abdefgh")))
 }
+
+func TestUnchangedLinesStayUnchangedInALargeDiff(t *testing.T) {
+	before := letters(strings.Repeat("c", 100) + "same" + strings.Repeat("b", 100))
+	after := letters(strings.Repeat("x", 100) + "same" + strings.Repeat("y", 100))
+	assert.Contains(t, Unified(Side{Text: before}, Side{Text: after}), "\n s\n a\n m\n e\n")
+}
