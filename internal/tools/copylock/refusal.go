@@ -8,9 +8,8 @@ import (
 	"example.com/redislock/internal/term"
 )
 
-const ignoredDestination = `Nothing was changed.
-The go command ignores what is in %q, so "go mod tidy" would drop the copy's
-requirements. Choose another DEST, as in:
+const ignoredDestination = `nothing was changed, because the go command ignores what is in %q:
+"go mod tidy" would drop the copy's requirements. Choose another DEST, as in:
 
   %s`
 

@@ -12,9 +12,8 @@ unsafe. After the commands below, run "go list -m ` + goRedisPath + `",
 and look up the result under "go-redis versions" in docs/production.md.
 `
 
-const unsafeReplacement = `Nothing was changed.
-A replace directive selects go-redis %s, which this lock cannot use safely.
-See "go-redis versions" in docs/production.md.
+const unsafeReplacement = `nothing was changed, because a replace directive selects go-redis %s,
+which this lock cannot use safely. See "go-redis versions" in docs/production.md.
 Run this in %s, and then repeat your command:
 
   go mod edit -dropreplace %s`
