@@ -69,7 +69,10 @@ func TestConfigRejectsInvalidInput(t *testing.T) {
 		{`["127.0.0.1:6379"]`, "must be one object in braces"},
 		{`{} {}`, "line 1: invalid character '{' after top-level value"},
 		{"{\r\n\r\n// comment\r\n}", "line 3: invalid character '/' looking for"},
-		{"\xff\xfe{\x00}\x00", "must be saved as UTF-8"},
+		{"\xff\xfe{\x00}\x00", "must be JSON in UTF-8"}, // UTF-16 with a byte order mark
+		{"{\x00}\x00", "must be JSON in UTF-8"},         // and without one
+		{"{\xa0}", "must be JSON in UTF-8"},             // a no-break space in Windows-1252
+		{`{"nodes": ["a:1",]}`, "without comments or trailing commas"},
 
 		{`{}`, "no Redis nodes"},
 		{`{"nodes": "127.0.0.1:6379,127.0.0.1:6380"}`, "nodes must be a list"},

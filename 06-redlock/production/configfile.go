@@ -58,14 +58,12 @@ func ReadConfig(r io.Reader) (Config, error) {
 
 // checkSyntax checks that data is one JSON value, and reports the line of a syntax error.
 func checkSyntax(data []byte) error {
-	if bytes.IndexByte(data, 0) >= 0 { // most likely UTF-16
-		return errors.New("the file must be saved as UTF-8")
-	}
 	err := json.Unmarshal(data, new(json.RawMessage))
 	var syntaxErr *json.SyntaxError
 	if errors.As(err, &syntaxErr) {
 		line := 1 + bytes.Count(data[:syntaxErr.Offset], []byte("\n"))
-		return fmt.Errorf("line %d: %w (JSON allows no comments or trailing commas)", line, err)
+		return fmt.Errorf("line %d: %w (the file must be JSON in UTF-8, "+
+			"without comments or trailing commas)", line, err)
 	}
 	return err
 }
