@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"time"
@@ -13,8 +15,6 @@ import (
 
 // hintFor suggests a fix for a common configuration mistake, or returns "".
 func hintFor(ctx context.Context, node *redis.Options, err error) string {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
 	message := err.Error()
 	switch {
 	case strings.Contains(message, "NOAUTH"):
@@ -28,16 +28,18 @@ func hintFor(ctx context.Context, node *redis.Options, err error) string {
 			"on Linux; elsewhere, add the CA to the system's trust store."
 	case node.Network == "unix" || strings.Contains(message, "dial tcp"):
 		return "" // TLS is not the problem
-	case node.TLSConfig == nil && acceptsTLS(ctx, node.Addr):
-		return "This port uses TLS: start the address with rediss://."
-	case node.TLSConfig != nil && !acceptsTLS(ctx, node.Addr):
-		return "This port does not use TLS: try redis:// instead of rediss://."
+	case node.TLSConfig == nil && isDropped(err):
+		return "If this port uses TLS, start the address with rediss://."
+	case node.TLSConfig != nil && isFailedHandshake(err):
+		return "If this port does not use TLS, start the address with redis://."
 	default:
 		return ""
 	}
 }
 
 func sentinelHint(ctx context.Context, node *redis.Options) string {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
 	rdb := redis.NewClient(node)
 	defer rdb.Close()
 	// The field is redis_mode, or server_mode since Valkey 8.0.
@@ -50,13 +52,17 @@ func sentinelHint(ctx context.Context, node *redis.Options) string {
 		host, port)
 }
 
-// acceptsTLS attempts a handshake. It sends no data, so the certificate need not be verified.
-func acceptsTLS(ctx context.Context, addr string) bool {
-	dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} // #nosec G402 -- no data
-	conn, err := dialer.DialContext(ctx, "tcp", addr)
-	if err != nil {
-		return false
-	}
-	_ = conn.Close()
-	return true
+// isDropped reports whether the server closed the connection, as a TLS port does on plaintext.
+func isDropped(err error) bool {
+	var opErr *net.OpError
+	isReset := errors.As(err, &opErr) && !opErr.Timeout()
+	return isReset || errors.Is(err, io.EOF)
+}
+
+// isFailedHandshake reports whether err is what a plaintext port causes in a TLS client. Redis
+// usually waits for the rest of a command, and sends no reply.
+func isFailedHandshake(err error) bool {
+	var netErr net.Error
+	isTimeout := errors.As(err, &netErr) && netErr.Timeout()
+	return isTimeout || isDropped(err) || errors.As(err, new(tls.RecordHeaderError))
 }
