@@ -9,9 +9,11 @@ import (
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
+	smallreentrant "example.com/redislock/05-reentrant"
 	reentrant "example.com/redislock/05-reentrant/production"
 	"example.com/redislock/07-failover-demo/monitor"
 	"example.com/redislock/internal/redistest"
@@ -33,7 +35,7 @@ func seedKeys(t testing.TB, rdb redis.UniversalClient) {
 	} {
 		require.NoError(t, rdb.Set(ctx, name, "token", ttl).Err())
 	}
-	require.NoError(t, rdb.HSet(ctx, "lock:hash", "owner", 1).Err())
+	require.NoError(t, rdb.SAdd(ctx, "lock:set", 1).Err())
 	require.NoError(t, rdb.RPush(ctx, "lock:list", 1).Err())
 	require.NoError(t, rdb.Expire(ctx, "lock:list", time.Minute).Err())
 }
@@ -60,8 +62,8 @@ func requireSeedReport(t testing.TB, report monitor.Report) {
 	require.True(t, report.Complete)
 	require.Equal(t, []string{"lock:", "lock:immortal"}, keyNames(report.NoTTL))
 	require.Equal(t, []string{"lock:longer", "lock:long"}, keyNames(report.LongTTL))
-	require.Equal(t, []string{"lock:hash", "lock:list"}, keyNames(report.WrongType))
-	require.Equal(t, "hash", report.WrongType.Keys[0].Type)
+	require.Equal(t, []string{"lock:list", "lock:set"}, keyNames(report.WrongType))
+	require.Equal(t, "list", report.WrongType.Keys[0].Type)
 	require.Equal(t,
 		[]string{"lock:order:2", "lock:order:1", "lock:order:3", "lock:long", "lock:longer"},
 		keyNames(report.Oldest))
@@ -129,6 +131,28 @@ func TestAuditOfHealthyLocks(t *testing.T) {
 	require.Equal(t, 2, report.Locks)
 	require.Equal(t, 2, report.Oldest.Count)
 	require.Zero(t, report.Problems())
+}
+
+// The key of 05's lock.go is a hash.
+func TestAuditOfAHashLock(t *testing.T) {
+	t.Parallel()
+	rdb := redistest.Start(t).Client(t)
+	lease, err := smallreentrant.TryLock(ctx, rdb, "order:1", ttl)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, lease.Unlock(ctx)) }()
+	m := monitor.New()
+	rdb.AddHook(m.Hook("redis-1"))
+
+	report, err := monitor.Audit(ctx, rdb, monitor.Limits{})
+	require.NoError(t, err)
+	assert.Zero(t, report.Problems())
+	assert.Equal(t, []string{"lock:order:1"}, keyNames(report.Oldest))
+	assert.Zero(t, scrape(t, m).commands("other", "refused"), "the audit itself looks like a fault")
+
+	require.NoError(t, rdb.Persist(ctx, "lock:order:1").Err())
+	report, err = monitor.Audit(ctx, rdb, monitor.Limits{})
+	require.NoError(t, err)
+	assert.Equal(t, []string{"lock:order:1"}, keyNames(report.NoTTL))
 }
 
 // The audit shows what WithHolder stored and never any other value. It also works without

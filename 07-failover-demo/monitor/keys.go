@@ -76,13 +76,15 @@ var holderFormat = regexp.MustCompile(
 // maxValueBytes limits how much of a value is read, because an unrelated one could be huge.
 const maxValueBytes = 1024
 
-// fillHolders sets Holder where it can. Error replies are expected: the user may not be allowed to
-// read values, and a key may not be a string.
+// fillHolders sets Holder where it can. Error replies are expected, because the user may not be
+// allowed to read values.
 func fillHolders(ctx context.Context, rdb *redis.Client, keys []Key) error {
-	values := make([]*redis.StringCmd, len(keys))
+	values := map[int]*redis.StringCmd{} // by index in keys
 	pipe := rdb.Pipeline()
 	for i, key := range keys {
-		values[i] = pipe.GetRange(ctx, key.Name, 0, maxValueBytes-1)
+		if key.Type == "string" {
+			values[i] = pipe.GetRange(ctx, key.Name, 0, maxValueBytes-1)
+		}
 	}
 	if _, err := pipe.Exec(ctx); err != nil && !isErrorReply(err) {
 		return err

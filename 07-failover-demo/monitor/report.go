@@ -11,7 +11,7 @@ type Report struct {
 	Locks     int   // number of lock keys examined
 	NoTTL     Found // locks that never expire, and block until they are deleted
 	LongTTL   Found // locks whose remaining TTL exceeds Limits.MaxTTL, longest first
-	WrongType Found // keys that match the pattern but are not strings, as all locks are
+	WrongType Found // keys that match the pattern but are neither strings nor hashes
 	// Oldest lists the locks that are closest to expiry. Redis does not record when a key was
 	// created, but among locks with equal TTLs these were acquired or renewed the longest ago.
 	Oldest   Found
@@ -54,7 +54,7 @@ func (r Report) Problems() int {
 func (r *Report) addKey(key Key, maxTTL time.Duration) {
 	r.Locks++
 	switch {
-	case key.Type != "string":
+	case key.Type != "string" && key.Type != "hash": // 05's lock.go uses a hash
 		r.WrongType.add(key)
 	case key.Left < 0:
 		r.NoTTL.add(key)

@@ -50,7 +50,8 @@ func serverWithProblems(t *testing.T) string {
 	const value = "0123456789abcdef0123456789abcdef pod-7 2026-12-18T03:12:05Z"
 	server := miniredis.RunT(t)
 	require.NoError(t, server.Set("lock:order:2", value))
-	server.HSet("lock:\n", "x", "y")
+	_, err := server.Push("lock:\n", "x")
+	require.NoError(t, err)
 	return server.Addr()
 }
 
@@ -80,8 +81,8 @@ func TestProblemsExitOne(t *testing.T) {
   without a TTL: 1
     "lock:order:2"                           string, never expires
       pod-7 since 2026-12-18T03:12:05Z
-  wrong type (locks are strings): 1
-    "lock:\n"                                hash, never expires
+  wrong type (locks are strings or hashes): 1
+    "lock:\n"                                list, never expires
   eviction policy unknown: %[2]s
 `, first, second), stdout)
 

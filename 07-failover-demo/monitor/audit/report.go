@@ -16,7 +16,7 @@ func printReport(w io.Writer, name string, r monitor.Report, limits monitor.Limi
 	}
 	printCategory(w, "without a TTL", r.NoTTL)
 	printCategory(w, "TTL above "+limits.MaxTTL.String(), r.LongTTL)
-	printCategory(w, "wrong type (locks are strings)", r.WrongType)
+	printCategory(w, "wrong type (locks are strings or hashes)", r.WrongType)
 	printCategory(w, "closest to expiry", r.Oldest)
 	for _, addr := range r.Evicting() {
 		fmt.Fprintf(w, "  may evict locks: %s has maxmemory-policy %s\n", addr, r.Policies[addr])
