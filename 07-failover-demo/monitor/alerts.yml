@@ -90,7 +90,7 @@ groups:
           summary: '{{ $labels.redis_node }} may evict locks when its memory is full.'
           runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislockevictingpolicy
 
-      # An audit that stops at its limit may miss a lock without a TTL.
+      # An incomplete audit may miss a lock without a TTL, or a server that evicts.
       - alert: RedisLockAuditIncomplete
         expr: |
           max by (redis_node) (redislock_audit_complete
@@ -98,7 +98,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.redis_node }} has more locks than the audit limit.'
+          summary: 'The audit of {{ $labels.redis_node }} could not see every lock key or eviction policy.'
           runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislockauditincomplete
 
       # The three rules above are silent without audits. The one-day lookback keeps this alert

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,11 +35,13 @@ func (l Limits) withDefaults() Limits {
 // a ring was created with. It only reads, and uses SCAN so that it does not block the server. Keys
 // that are created or deleted during the audit may or may not be reported.
 //
+// A report without problems means that all is well only if it is also [Report.Complete].
+//
 // Fencing counters, fair locks' queues and Guard values are skipped, even if they match.
 func Audit(ctx context.Context, rdb redis.UniversalClient, limits Limits) (Report, error) {
 	a := &auditor{
 		limits: limits.withDefaults(),
-		report: Report{Complete: true, Policies: map[string]string{}},
+		report: Report{Policies: map[string]string{}},
 		seen:   map[keyLocation]bool{},
 	}
 	var err error
@@ -49,7 +51,7 @@ func Audit(ctx context.Context, rdb redis.UniversalClient, limits Limits) (Repor
 	case *redis.Ring:
 		err = a.scanRing(ctx, rdb)
 	case *redis.Client:
-		err = a.scanServer(ctx, rdb)
+		err = a.scanStandalone(ctx, rdb)
 	default:
 		err = fmt.Errorf("unsupported client type %T: use a Client, ClusterClient or Ring", rdb)
 	}
@@ -57,6 +59,8 @@ func Audit(ctx context.Context, rdb redis.UniversalClient, limits Limits) (Repor
 		return Report{}, fmt.Errorf("audit: %w", err)
 	}
 	a.report.truncate(a.limits.Show)
+	slices.Sort(a.report.Gaps)
+	a.report.Complete = len(a.report.Gaps) == 0
 	return a.report, nil
 }
 
@@ -88,9 +92,21 @@ func (a *auditor) scanRing(ctx context.Context, ring *redis.Ring) error {
 	return nil
 }
 
+func (a *auditor) scanStandalone(ctx context.Context, rdb *redis.Client) error {
+	partial, err := isPartOfCluster(ctx, rdb)
+	if err != nil {
+		return err
+	}
+	if partial {
+		a.report.addGap(rdb.Options().Addr +
+			" is one node of a cluster; use -cluster or a ClusterClient")
+	}
+	return a.scanServer(ctx, rdb)
+}
+
 func (a *auditor) scanServer(ctx context.Context, rdb *redis.Client) error {
 	addr := rdb.Options().Addr
-	policy, err := evictionPolicy(ctx, rdb)
+	policy, err := infoField(ctx, rdb, "memory", "maxmemory_policy")
 	if err != nil {
 		return err
 	}
@@ -117,6 +133,10 @@ func (a *auditor) addPolicy(addr, policy string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.report.Policies[addr] = policy
+	if policy == "" {
+		a.report.addGap("the eviction policy of " + addr +
+			" is unknown; the user lacks +info, or the server hides it")
+	}
 }
 
 // addKeys adds keys to the report, and reports whether it had to stop at Limits.Most.
@@ -129,23 +149,12 @@ func (a *auditor) addKeys(addr string, keys []Key) (full bool) {
 			continue
 		}
 		if a.report.Locks == a.limits.Most {
-			a.report.Complete = false
+			a.report.addGap(fmt.Sprintf(
+				"stopped at the limit of %d locks; raise -most or Limits.Most", a.limits.Most))
 			return true
 		}
 		a.seen[location] = true
 		a.report.addKey(key, a.limits.MaxTTL)
 	}
 	return false
-}
-
-// evictionPolicy returns the server's maxmemory-policy, or "" if access is denied. It uses INFO,
-// which is forbidden less often than CONFIG GET.
-func evictionPolicy(ctx context.Context, rdb *redis.Client) (string, error) {
-	info, err := rdb.Info(ctx, "memory").Result()
-	if err != nil && !isErrorReply(err) {
-		return "", err
-	}
-	_, rest, _ := strings.Cut(info, "maxmemory_policy:")
-	policy, _, _ := strings.Cut(rest, "\r\n")
-	return policy, nil
 }

@@ -92,7 +92,7 @@ func TestAudit(t *testing.T) {
 	require.Equal(t, 1, report.Problems())
 }
 
-// Every policy except noeviction is a problem. An unreadable policy does not fail the audit.
+// Every policy except noeviction is a problem. An unreadable policy leaves the audit incomplete.
 func TestAuditReadsTheEvictionPolicy(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
@@ -110,6 +110,7 @@ func TestAuditReadsTheEvictionPolicy(t *testing.T) {
 	report, err := monitor.Audit(ctx, auditor, monitor.Limits{})
 	require.NoError(t, err)
 	require.Equal(t, map[string]string{server.Addr(): ""}, report.Policies)
+	require.False(t, report.Complete)
 	require.Zero(t, report.Problems())
 }
 
@@ -198,6 +199,7 @@ func TestAuditNamesTheHolder(t *testing.T) {
 
 func TestAuditIsBounded(t *testing.T) {
 	server := miniredis.RunT(t)
+	reportPolicy(server, "noeviction")
 	rdb := connect(t, &redis.Options{Addr: server.Addr()})
 	for i := range 1000 {
 		require.NoError(t, server.Set(fmt.Sprintf("lock:%03d", i), "token"))

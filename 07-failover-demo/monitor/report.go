@@ -15,7 +15,8 @@ type Report struct {
 	// Oldest lists the locks that are closest to expiry. Redis does not record when a key was
 	// created, but among locks with equal TTLs these were acquired or renewed the longest ago.
 	Oldest   Found
-	Complete bool              // false if the audit stopped at Limits.Most
+	Complete bool              // true if there are no Gaps
+	Gaps     []string          // what the audit could not see, and why
 	Policies map[string]string // maxmemory-policy by server address; "" if unavailable
 }
 
@@ -49,6 +50,12 @@ func (r Report) Evicting() []string {
 // Problems returns the number of keys and servers that need attention.
 func (r Report) Problems() int {
 	return r.NoTTL.Count + r.LongTTL.Count + r.WrongType.Count + len(r.Evicting())
+}
+
+func (r *Report) addGap(gap string) {
+	if !slices.Contains(r.Gaps, gap) {
+		r.Gaps = append(r.Gaps, gap)
+	}
 }
 
 func (r *Report) addKey(key Key, maxTTL time.Duration) {

@@ -96,7 +96,7 @@ func TestAuditOfACluster(t *testing.T) {
 	t.Parallel()
 	primaries := startEvenCluster(t)
 	for _, c := range primaries {
-		addAuditor(t, c, "+@read", "+cluster|slots")
+		addAuditor(t, c, "+@read", "+info", "+cluster|slots")
 	}
 	seedAddrs := []string{primaries[0].Options().Addr}
 	cluster := redis.NewClusterClient(&redis.ClusterOptions{Addrs: seedAddrs})

@@ -21,6 +21,8 @@ func hintFor(ctx context.Context, node *redis.Options, err error) string {
 		return "The server requires a password: set REDIS_PASSWORD or use -password-file."
 	case strings.Contains(message, "cluster support disabled"):
 		return "The server is not in cluster mode: omit -cluster."
+	case redis.HasErrorPrefix(err, "MOVED "), redis.HasErrorPrefix(err, "ASK "):
+		return "This is one node of a cluster: use -cluster."
 	case strings.Contains(message, "unknown command"):
 		return sentinelHint(ctx, node)
 	case strings.Contains(message, "x509:"):

@@ -7,8 +7,8 @@
 // The password comes from the URL, -password-file or REDIS_PASSWORD, in that order of precedence.
 // It never appears in the output.
 //
-// The exit status is 0 if there are no problems, 1 if there are, and 2 if the audit failed or
-// stopped at -most without finding any.
+// The exit status is 0 if there are no problems, 1 if there are, and 2 if the audit failed, or
+// was incomplete and found none.
 package main
 
 import (

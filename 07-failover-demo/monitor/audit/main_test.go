@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
+	"github.com/alicebob/miniredis/v2/server"
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -35,9 +36,22 @@ func runAudit(t *testing.T, args ...string) (status int, stdout, stderr string) 
 	return status, out.String(), errs.String()
 }
 
+// startMiniredis adds a safe eviction policy to miniredis's INFO, which has none.
+func startMiniredis(t *testing.T) *miniredis.Miniredis {
+	mini := miniredis.RunT(t)
+	mini.Server().SetPreHook(func(peer *server.Peer, command string, _ ...string) bool {
+		if command != "INFO" {
+			return false
+		}
+		peer.WriteBulk("maxmemory_policy:noeviction\r\n")
+		return true
+	})
+	return mini
+}
+
 // healthyServer has the given lock keys, each with a 30 s TTL.
 func healthyServer(t *testing.T, keys ...string) string {
-	server := miniredis.RunT(t)
+	server := startMiniredis(t)
 	for _, key := range keys {
 		require.NoError(t, server.Set(key, "token"))
 		server.SetTTL(key, 30*time.Second)
@@ -48,7 +62,7 @@ func healthyServer(t *testing.T, keys ...string) string {
 // serverWithProblems has a lock without a TTL and a key of the wrong type.
 func serverWithProblems(t *testing.T) string {
 	const value = "0123456789abcdef0123456789abcdef pod-7 2026-12-18T03:12:05Z"
-	server := miniredis.RunT(t)
+	server := startMiniredis(t)
 	require.NoError(t, server.Set("lock:order:2", value))
 	_, err := server.Push("lock:\n", "x")
 	require.NoError(t, err)
@@ -62,7 +76,6 @@ func TestHealthyServerExitsZero(t *testing.T) {
 	assert.Equal(t, fmt.Sprintf(`%[1]s: 1 locks, 0 problems
   closest to expiry: 1
     "lock:order:1"                           string, 30s left
-  eviction policy unknown: %[1]s
 `, addr), stdout)
 }
 
@@ -76,14 +89,12 @@ func TestProblemsExitOne(t *testing.T) {
     "lock:order:1"                           string, 30s left
   closest to expiry: 1
     "lock:order:1"                           string, 30s left
-  eviction policy unknown: %[1]s
 %[2]s: 2 locks, 2 problems
   without a TTL: 1
     "lock:order:2"                           string, never expires
       pod-7 since 2026-12-18T03:12:05Z
   wrong type (locks are strings or hashes): 1
     "lock:\n"                                list, never expires
-  eviction policy unknown: %[2]s
 `, first, second), stdout)
 
 	status, stdout, _ = runAudit(t, "-addr", second, "-show", "-1")
@@ -94,7 +105,7 @@ func TestProblemsExitOne(t *testing.T) {
 func TestIncompleteAuditExitsTwo(t *testing.T) {
 	status, stdout, _ := runAudit(t, "-addr", healthyServer(t, "lock:a", "lock:b"), "-most", "1")
 	assert.Equal(t, 2, status)
-	assert.Contains(t, stdout, "incomplete: stopped at the -most limit of 1")
+	assert.Contains(t, stdout, "incomplete: stopped at the limit of 1 locks; raise -most")
 }
 
 // unreachableServer returns an address at which every connection is dropped.
@@ -144,19 +155,23 @@ func TestUsage(t *testing.T) {
 	assert.Contains(t, stderr, "-max-ttl")
 }
 
-// Without permission for INFO, the report must not imply that the eviction policy is safe.
+// Without permission for INFO, the audit must not imply that the eviction policy is safe.
 func TestUnknownPolicy(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
-	addr := server.Addr()
-	require.NoError(t, server.Client(t).
+	addr, admin := server.Addr(), server.Client(t)
+	require.NoError(t, admin.
 		Do(t.Context(), "ACL", "SETUSER", "auditor", "on", ">"+password, "~*", "+@read").Err())
+	url := "redis://auditor:" + password + "@" + addr
 
-	status, stdout, stderr := runAudit(t, "-addr", "redis://auditor:"+password+"@"+addr)
-	assert.Equal(t, 0, status, stderr)
-	assert.Equal(t, addr+": 0 locks, 0 problems\n  eviction policy unknown: "+addr+"\n", stdout)
+	status, stdout, stderr := runAudit(t, "-addr", url)
+	assert.Equal(t, exitFailed, status, stderr)
+	assert.Contains(t, stdout, "incomplete: the eviction policy of "+addr+" is unknown")
+	assert.Contains(t, stdout, "+info")
 
-	_, stdout, _ = runAudit(t, "-addr", addr)
+	require.NoError(t, admin.Do(t.Context(), "ACL", "SETUSER", "auditor", "+info").Err())
+	status, stdout, stderr = runAudit(t, "-addr", url)
+	assert.Equal(t, exitOK, status, stderr)
 	assert.Equal(t, addr+": 0 locks, 0 problems\n", stdout)
 }
 

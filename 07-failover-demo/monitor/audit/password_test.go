@@ -11,7 +11,7 @@ import (
 )
 
 func TestPasswordSources(t *testing.T) {
-	server := miniredis.RunT(t)
+	server := startMiniredis(t)
 	server.RequireAuth(password)
 	file := filepath.Join(t.TempDir(), "password")
 	require.NoError(t, os.WriteFile(file, []byte(password+"\r\n"), 0o600))

@@ -3,16 +3,14 @@ package main
 import (
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 
 	"example.com/redislock/07-failover-demo/monitor"
 )
 
 func printReport(w io.Writer, name string, r monitor.Report, limits monitor.Limits) {
 	fmt.Fprintf(w, "%s: %d locks, %d problems\n", name, r.Locks, r.Problems())
-	if !r.Complete {
-		fmt.Fprintf(w, "  incomplete: stopped at the -most limit of %d\n", r.Locks)
+	for _, gap := range r.Gaps {
+		fmt.Fprintf(w, "  incomplete: %s\n", gap)
 	}
 	printCategory(w, "without a TTL", r.NoTTL)
 	printCategory(w, "TTL above "+limits.MaxTTL.String(), r.LongTTL)
@@ -20,11 +18,6 @@ func printReport(w io.Writer, name string, r monitor.Report, limits monitor.Limi
 	printCategory(w, "closest to expiry", r.Oldest)
 	for _, addr := range r.Evicting() {
 		fmt.Fprintf(w, "  may evict locks: %s has maxmemory-policy %s\n", addr, r.Policies[addr])
-	}
-	for _, addr := range slices.Sorted(maps.Keys(r.Policies)) {
-		if r.Policies[addr] == "" {
-			fmt.Fprintf(w, "  eviction policy unknown: %s\n", addr)
-		}
 	}
 }
 
