@@ -27,20 +27,8 @@ func (c Config) StartCluster(t T) *Cluster {
 	t.Helper()
 	NeedVersion(t, "7", "cluster-port")
 	var nodes []*Server
-	for i := range 3 {
-		busPort, err := freePort() // the default, port+10000, may belong to another process
-		if err != nil {
-			t.Fatalf("redistest: %v", err)
-		}
-		node := c.with(
-			"--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(busPort),
-			"--cluster-node-timeout", "60000", // no automatic failover on a busy machine
-		).Start(t)
-		node.do("CLUSTER", "SET-CONFIG-EPOCH", i+1) // distinct, to avoid an epoch collision
-		for _, earlier := range nodes {
-			earlier.do("CLUSTER", "MEET", "127.0.0.1", node.port, busPort)
-		}
-		nodes = append(nodes, node)
+	for range 3 {
+		nodes = append(nodes, c.startClusterNode(t, nodes))
 	}
 	cluster := &Cluster{Primary: nodes[0], Replica: nodes[1], Target: nodes[2]}
 	cluster.Primary.do("CLUSTER", "ADDSLOTSRANGE", 0, lastSlot-1)
@@ -55,6 +43,34 @@ func (c Config) StartCluster(t T) *Cluster {
 	}
 	cluster.Primary.awaitReplication(cluster.Replica)
 	return cluster
+}
+
+// startClusterNode starts a primary without slots, and introduces it to the other nodes.
+func (c Config) startClusterNode(t T, others []*Server) *Server {
+	t.Helper()
+	busPort, err := freePort() // the default, port+10000, may belong to another process
+	if err != nil {
+		t.Fatalf("redistest: %v", err)
+	}
+	node := c.with(
+		"--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(busPort),
+		"--cluster-node-timeout", "60000", // no automatic failover on a busy machine
+	).Start(t)
+	node.do("CLUSTER", "SET-CONFIG-EPOCH", len(others)+1) // distinct, to avoid an epoch collision
+	for _, other := range others {
+		other.do("CLUSTER", "MEET", "127.0.0.1", node.port, busPort)
+	}
+	return node
+}
+
+// AddTarget adds a primary without slots, as when a cluster grows, and makes it the Target.
+func (c *Cluster) AddTarget() {
+	others := []*Server{c.Primary, c.Replica, c.Target}
+	c.Target = c.Primary.config.startClusterNode(c.Primary.t, others)
+	for _, other := range others {
+		other.awaitReply(c.Target.clusterID(), "CLUSTER", "NODES")
+	}
+	c.Target.awaitReply("cluster_state:ok", "CLUSTER", "INFO")
 }
 
 func (s *Server) clusterID() string { return fmt.Sprint(s.do("CLUSTER", "MYID").Val()) }
@@ -81,7 +97,7 @@ func (c *Cluster) FinishMigration(key string) (moved int) {
 		const batchSize = 100
 		keys, err := c.Primary.do("CLUSTER", "GETKEYSINSLOT", slot, batchSize).StringSlice()
 		for _, k := range keys {
-			if c.migrateKey(k) {
+			if c.MigrateKey(k) {
 				moved++
 			}
 		}
@@ -93,8 +109,8 @@ func (c *Cluster) FinishMigration(key string) (moved int) {
 	return moved
 }
 
-// migrateKey moves one key to Target. It returns false if the key no longer exists.
-func (c *Cluster) migrateKey(key string) bool {
+// MigrateKey moves one key of a migrating slot to Target. It returns false if the key is missing.
+func (c *Cluster) MigrateKey(key string) bool {
 	const database = 0
 	timeout := waitTimeout.Milliseconds()
 	return c.Primary.do("MIGRATE", "127.0.0.1", c.Target.port, key, database, timeout).Val() == "OK"

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// certificate is a self-signed certificate for 127.0.0.1.
+// certificate is a self-signed certificate.
 type certificate struct {
 	pem   []byte // the certificate and its key
 	roots *x509.CertPool
@@ -23,14 +23,14 @@ type certificate struct {
 
 // sharedCertificate is used by all servers of this process, so that they trust each other.
 var sharedCertificate = sync.OnceValue(func() certificate {
-	cert, err := newCertificate()
+	cert, err := newCertificate("127.0.0.1")
 	if err != nil {
 		panic(err) // it depends on nothing but the random number generator
 	}
 	return cert
 })
 
-func newCertificate() (certificate, error) {
+func newCertificate(hosts ...string) (certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return certificate{}, err
@@ -40,9 +40,15 @@ func newCertificate() (certificate, error) {
 		return certificate{}, err
 	}
 	template := &x509.Certificate{
-		NotBefore:   time.Now().Add(-time.Hour),
-		NotAfter:    time.Now().Add(24 * time.Hour),
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		NotBefore: time.Now().Add(-time.Hour),
+		NotAfter:  time.Now().Add(24 * time.Hour),
+	}
+	for _, host := range hosts {
+		if ip := net.ParseIP(host); ip != nil {
+			template.IPAddresses = append(template.IPAddresses, ip)
+		} else {
+			template.DNSNames = append(template.DNSNames, host)
+		}
 	}
 	certDER, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
@@ -64,6 +70,22 @@ func (c Config) TLSConfig() *tls.Config {
 		RootCAs:          sharedCertificate().roots,
 		CurvePreferences: []tls.CurveID{tls.X25519}, // the cheapest handshake
 	}
+}
+
+// ReplaceCertificate gives a TLS server a certificate of its own for hosts, and adds it to roots.
+// Clients from [Server.Client] and the other servers do not trust it, so call this last.
+func (s *Server) ReplaceCertificate(roots *x509.CertPool, hosts ...string) {
+	s.t.Helper()
+	cert, err := newCertificate(hosts...)
+	if err != nil {
+		s.t.Fatalf("redistest: %v", err)
+	}
+	file := filepath.Join(s.dir, "own.pem")
+	if err := os.WriteFile(file, cert.pem, 0o600); err != nil {
+		s.t.Fatalf("redistest: %v", err)
+	}
+	s.do("CONFIG", "SET", "tls-cert-file", file, "tls-key-file", file)
+	roots.AppendCertsFromPEM(cert.pem)
 }
 
 // portArgs returns the arguments that make the server listen on its port, with or without TLS.
