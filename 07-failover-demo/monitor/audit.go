@@ -33,7 +33,7 @@ func (l Limits) withDefaults() Limits {
 
 // Audit inspects the lock keys on a server, on every primary of a cluster, or on every shard that
 // a ring was created with. It only reads, and uses SCAN so that it does not block the server. Keys
-// that are created or deleted during the audit may or may not be reported.
+// that are created, deleted or migrated during the audit may or may not be reported.
 //
 // A report without problems means that all is well only if it is also [Report.Complete].
 //
@@ -47,7 +47,7 @@ func Audit(ctx context.Context, rdb redis.UniversalClient, limits Limits) (Repor
 	var err error
 	switch rdb := rdb.(type) {
 	case *redis.ClusterClient:
-		err = rdb.ForEachMaster(ctx, a.scanServer)
+		err = a.scanCluster(ctx, rdb)
 	case *redis.Ring:
 		err = a.scanRing(ctx, rdb)
 	case *redis.Client:
@@ -73,15 +73,30 @@ type auditor struct {
 	seen   map[keyLocation]bool // SCAN can return a key more than once
 }
 
-// keyLocation includes the server, because two shards of a ring can have the same key.
-type keyLocation struct{ addr, name string }
+// keyLocation includes the client that reads the key, because two shards of a ring can have the
+// same key.
+type keyLocation struct {
+	reader redis.UniversalClient
+	name   string
+}
+
+// scanCluster reads the keys through the cluster client, which follows the redirects of a
+// migrating slot.
+func (a *auditor) scanCluster(ctx context.Context, cluster *redis.ClusterClient) error {
+	return cluster.ForEachMaster(ctx, func(ctx context.Context, primary *redis.Client) error {
+		if err := a.scanServer(ctx, primary, cluster); err != nil {
+			return fmt.Errorf("%s: %w", primary.Options().Addr, err)
+		}
+		return nil
+	})
+}
 
 // scanRing fails if a shard is down, since ForEachShard would silently skip it.
 func (a *auditor) scanRing(ctx context.Context, ring *redis.Ring) error {
 	var scanned atomic.Int64
 	err := ring.ForEachShard(ctx, func(ctx context.Context, shard *redis.Client) error {
 		scanned.Add(1)
-		return a.scanServer(ctx, shard)
+		return a.scanServer(ctx, shard, shard)
 	})
 	if err != nil {
 		return err
@@ -101,16 +116,18 @@ func (a *auditor) scanStandalone(ctx context.Context, rdb *redis.Client) error {
 		a.report.addGap(rdb.Options().Addr +
 			" is one node of a cluster; use -cluster or a ClusterClient")
 	}
-	return a.scanServer(ctx, rdb)
+	return a.scanServer(ctx, rdb, rdb)
 }
 
-func (a *auditor) scanServer(ctx context.Context, rdb *redis.Client) error {
-	addr := rdb.Options().Addr
+// scanServer lists the keys of rdb, and inspects them through reader.
+func (a *auditor) scanServer(
+	ctx context.Context, rdb *redis.Client, reader redis.UniversalClient,
+) error {
 	policy, err := infoField(ctx, rdb, "memory", "maxmemory_policy")
 	if err != nil {
 		return err
 	}
-	a.addPolicy(addr, policy)
+	a.addPolicy(rdb.Options().Addr, policy)
 
 	var cursor uint64
 	for {
@@ -118,11 +135,11 @@ func (a *auditor) scanServer(ctx context.Context, rdb *redis.Client) error {
 		if err != nil {
 			return err
 		}
-		keys, err := inspectKeys(ctx, rdb, names)
+		keys, err := inspectKeys(ctx, reader, names)
 		if err != nil {
 			return err
 		}
-		if full := a.addKeys(addr, keys); full || next == 0 {
+		if full := a.addKeys(reader, keys); full || next == 0 {
 			return nil
 		}
 		cursor = next
@@ -140,11 +157,11 @@ func (a *auditor) addPolicy(addr, policy string) {
 }
 
 // addKeys adds keys to the report, and reports whether it had to stop at Limits.Most.
-func (a *auditor) addKeys(addr string, keys []Key) (full bool) {
+func (a *auditor) addKeys(reader redis.UniversalClient, keys []Key) (full bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, key := range keys {
-		location := keyLocation{addr: addr, name: key.Name}
+		location := keyLocation{reader: reader, name: key.Name}
 		if a.seen[location] {
 			continue
 		}

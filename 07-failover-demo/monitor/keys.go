@@ -42,7 +42,7 @@ const pttlMissing = -2
 
 // inspectKeys reads the type, TTL and holder of each key. It omits auxiliary keys, and keys that
 // have disappeared since the scan.
-func inspectKeys(ctx context.Context, rdb *redis.Client, names []string) ([]Key, error) {
+func inspectKeys(ctx context.Context, rdb redis.Cmdable, names []string) ([]Key, error) {
 	types := make([]*redis.StatusCmd, len(names))
 	ttls := make([]*redis.DurationCmd, len(names))
 	pipe := rdb.Pipeline()
@@ -78,7 +78,7 @@ const maxValueBytes = 1024
 
 // fillHolders sets Holder where it can. Error replies are expected, because the user may not be
 // allowed to read values.
-func fillHolders(ctx context.Context, rdb *redis.Client, keys []Key) error {
+func fillHolders(ctx context.Context, rdb redis.Cmdable, keys []Key) error {
 	values := map[int]*redis.StringCmd{} // by index in keys
 	pipe := rdb.Pipeline()
 	for i, key := range keys {

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -14,18 +15,24 @@ import (
 )
 
 // hintFor suggests a fix for a common configuration mistake, or returns "".
-func hintFor(ctx context.Context, node *redis.Options, err error) string {
+func hintFor(ctx context.Context, t target, err error) string {
+	node := t.nodes[0]
+	_, isCluster := t.rdb.(*redis.ClusterClient)
+	isRedirect := redis.HasErrorPrefix(err, "MOVED ") || redis.HasErrorPrefix(err, "ASK ")
 	message := err.Error()
 	switch {
 	case strings.Contains(message, "NOAUTH"):
 		return "The server requires a password: set REDIS_PASSWORD or use -password-file."
 	case strings.Contains(message, "cluster support disabled"):
 		return "The server is not in cluster mode: omit -cluster."
-	case redis.HasErrorPrefix(err, "MOVED "), redis.HasErrorPrefix(err, "ASK "):
+	case isRedirect && !isCluster:
 		return "This is one node of a cluster: use -cluster."
 	case strings.Contains(message, "unknown command"):
 		return sentinelHint(ctx, node)
-	case strings.Contains(message, "x509:"):
+	case errors.As(err, new(x509.HostnameError)):
+		return "The certificate is for another host. Use a name that it lists. A cluster's nodes " +
+			"must announce such names: see cluster-preferred-endpoint-type."
+	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "The certificate is not trusted. For a private CA, set SSL_CERT_FILE=$PWD/ca.pem " +
 			"on Linux; elsewhere, add the CA to the system's trust store."
 	case node.Network == "unix" || strings.Contains(message, "dial tcp"):

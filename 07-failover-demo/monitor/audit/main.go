@@ -64,7 +64,7 @@ func auditTarget(ctx context.Context, t target, cfg config, stdout, stderr io.Wr
 	report, err := monitor.Audit(auditCtx, t.rdb, cfg.limits)
 	if err != nil {
 		fmt.Fprintf(stderr, "%s: %s\n", t.name, t.redact(err))
-		if hint := hintFor(ctx, t.nodes[0], err); hint != "" {
+		if hint := hintFor(ctx, t, err); hint != "" {
 			fmt.Fprintf(stderr, "  %s\n", hint)
 		}
 		return exitFailed

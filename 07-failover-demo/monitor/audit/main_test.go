@@ -19,6 +19,8 @@ import (
 const (
 	password = redistest.Password
 	secret   = redistest.SecretMarker // a part of the password
+
+	valueWithHolder = "0123456789abcdef0123456789abcdef pod-7 2026-12-18T03:12:05Z"
 )
 
 func TestMain(m *testing.M) {
@@ -61,9 +63,8 @@ func healthyServer(t *testing.T, keys ...string) string {
 
 // serverWithProblems has a lock without a TTL and a key of the wrong type.
 func serverWithProblems(t *testing.T) string {
-	const value = "0123456789abcdef0123456789abcdef pod-7 2026-12-18T03:12:05Z"
 	server := startMiniredis(t)
-	require.NoError(t, server.Set("lock:order:2", value))
+	require.NoError(t, server.Set("lock:order:2", valueWithHolder))
 	_, err := server.Push("lock:\n", "x")
 	require.NoError(t, err)
 	return server.Addr()

@@ -1,6 +1,11 @@
 package main
 
 import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -37,6 +42,9 @@ func newClusterTarget(nodes []*redis.Options) target {
 		TLSConfig:             nodes[0].TLSConfig,
 		ContextTimeoutEnabled: true,
 	}
+	if opts.TLSConfig != nil {
+		opts.Dialer = clusterTLSDialer(opts.TLSConfig)
+	}
 	for _, node := range nodes {
 		opts.Addrs = append(opts.Addrs, node.Addr)
 	}
@@ -44,6 +52,23 @@ func newClusterTarget(nodes []*redis.Options) target {
 		name:  "cluster " + strings.Join(opts.Addrs, ","),
 		rdb:   redis.NewClusterClient(opts),
 		nodes: nodes,
+	}
+}
+
+type dialFunc = func(ctx context.Context, network, addr string) (net.Conn, error)
+
+// clusterTLSDialer accepts a certificate for the first address, which the nodes of a managed
+// cluster often share, or for the host that the node announces. A tls.Config can name only one.
+func clusterTLSDialer(config *tls.Config) dialFunc {
+	shared := tls.Dialer{Config: config}
+	perNode := tls.Dialer{Config: config.Clone()}
+	perNode.Config.ServerName = "" // the host that is dialled
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := shared.DialContext(ctx, network, addr)
+		if errors.As(err, new(x509.HostnameError)) {
+			return perNode.DialContext(ctx, network, addr)
+		}
+		return conn, err
 	}
 }
 
