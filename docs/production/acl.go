@@ -22,6 +22,10 @@ const FencingRules = "~fence:* +incr"
 // GuardRules are for chapter 07's storage and Guard. They need no other rules.
 const GuardRules = "~guard:* +eval +hget +hset"
 
+// AuditRules are for the monitor's Watch and audit. They need no LockRules. SCAN ignores key
+// patterns, so this user can list the names of all keys.
+const AuditRules = "~lock:* +scan +type +pttl +getrange +info"
+
 // SentinelRules are for SentinelUsername, a separate user that is defined on each Sentinel.
 const SentinelRules = "+sentinel|get-master-addr-by-name +sentinel|sentinels +client|setname " +
 	"&+switch-master &+slave-reconf-done &+replica-reconf-done +subscribe +ping"
