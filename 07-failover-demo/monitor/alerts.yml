@@ -56,7 +56,7 @@ groups:
         expr: |
           max by (redis_node) (
             sum by (redis_node, command) (
-              rate(redislock_commands_total{command=~"acquire|extend",outcome=~"no_answer|no_connection|refused"}[5m]))
+              rate(redislock_commands_total{command=~"acquire|extend",outcome=~"no_answer|no_connection|pool_full|refused"}[5m]))
             / sum by (redis_node, command) (
               rate(redislock_commands_total{command=~"acquire|extend",outcome!="cancelled"}[5m]))) > 0.5
         for: 2m

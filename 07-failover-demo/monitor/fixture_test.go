@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	saferelease "example.com/redislock/03-safe-release/production"
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/07-failover-demo/monitor"
@@ -64,3 +66,15 @@ func (c *client[H]) lock() {
 }
 
 func (c *client[H]) unlock() { c.Do(func() { _ = c.held.Unlock(ctx) }) }
+
+// fillPool occupies every connection of the client's pool, as blocking commands would.
+func (c *client[H]) fillPool() {
+	c.Do(func() {
+		rdb := c.Redis().(*redis.Client)
+		for range rdb.Options().PoolSize {
+			conn := rdb.Conn()
+			_ = conn.Ping(ctx).Err() // a failure shows in the metrics
+			c.world.AtEnd(func() { _ = conn.Close() })
+		}
+	})
+}

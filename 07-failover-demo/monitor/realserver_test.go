@@ -48,7 +48,7 @@ func TestFaultsOnARealServer(t *testing.T) {
 			got := scrape(t, m)
 			dialFailed := got.commands("connect", "no_connection") > 0
 			require.Equal(t, outcome == "no_connection", dialFailed)
-			for _, other := range []string{"no_connection", "refused", "foreign"} {
+			for _, other := range []string{"no_connection", "refused", "foreign", "pool_full"} {
 				if other != outcome {
 					require.Zero(t, got.sum("commands_total", "outcome="+other), other)
 				}
@@ -56,6 +56,31 @@ func TestFaultsOnARealServer(t *testing.T) {
 			if outcome == "no_answer" {
 				server.Resume()
 			}
+		})
+	}
+}
+
+// A full pool must not look like a server that is down.
+func TestFullPoolOnARealServer(t *testing.T) {
+	t.Parallel()
+	addr := redistest.Start(t).Addr()
+	for name, opts := range map[string]*redis.Options{
+		"PoolTimeout":    {Addr: addr, PoolSize: 1, PoolTimeout: 10 * time.Millisecond},
+		"MaxActiveConns": {Addr: addr, MaxActiveConns: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			rdb := connect(t, opts)
+			m := monitor.New()
+			rdb.AddHook(m.Hook("redis"))
+			conn := rdb.Conn()
+			defer conn.Close()
+			require.NoError(t, conn.Ping(ctx).Err())
+			require.Zero(t, scrape(t, m).sum("commands_total", "outcome=pool_full"))
+
+			_, err := watchdog.New(rdb).TryLock(ctx, "order:1", ttl)
+			require.ErrorContains(t, err, "connection pool")
+			require.Zero(t, scrape(t, m).sum("commands_total", "outcome=no_connection"))
+			awaitMetric(t, m, "commands_total", "command=acquire", "outcome=pool_full")
 		})
 	}
 }
