@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -80,17 +81,6 @@ type keyLocation struct {
 	name   string
 }
 
-// scanCluster reads the keys through the cluster client, which follows the redirects of a
-// migrating slot.
-func (a *auditor) scanCluster(ctx context.Context, cluster *redis.ClusterClient) error {
-	return cluster.ForEachMaster(ctx, func(ctx context.Context, primary *redis.Client) error {
-		if err := a.scanServer(ctx, primary, cluster); err != nil {
-			return fmt.Errorf("%s: %w", primary.Options().Addr, err)
-		}
-		return nil
-	})
-}
-
 // scanRing fails if a shard is down, since ForEachShard would silently skip it.
 func (a *auditor) scanRing(ctx context.Context, ring *redis.Ring) error {
 	var scanned atomic.Int64
@@ -105,18 +95,6 @@ func (a *auditor) scanRing(ctx context.Context, ring *redis.Ring) error {
 		return fmt.Errorf("only %d of %d shards are up", scanned.Load(), shards)
 	}
 	return nil
-}
-
-func (a *auditor) scanStandalone(ctx context.Context, rdb *redis.Client) error {
-	partial, err := isPartOfCluster(ctx, rdb)
-	if err != nil {
-		return err
-	}
-	if partial {
-		a.report.addGap(rdb.Options().Addr +
-			" is one node of a cluster; use -cluster or a ClusterClient")
-	}
-	return a.scanServer(ctx, rdb, rdb)
 }
 
 // scanServer lists the keys of rdb, and inspects them through reader.
@@ -144,6 +122,12 @@ func (a *auditor) scanServer(
 		}
 		cursor = next
 	}
+}
+
+func (a *auditor) addGap(gap string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.report.addGap(gap)
 }
 
 func (a *auditor) addPolicy(addr, policy string) {
@@ -174,4 +158,16 @@ func (a *auditor) addKeys(reader redis.UniversalClient, keys []Key) (full bool) 
 		a.report.addKey(key, a.limits.MaxTTL)
 	}
 	return false
+}
+
+// infoField returns one field of INFO, or "" if the server omits it or denies access. INFO is
+// forbidden less often than CONFIG GET.
+func infoField(ctx context.Context, rdb *redis.Client, section, field string) (string, error) {
+	info, err := rdb.Info(ctx, section).Result()
+	if err != nil && !isErrorReply(err) {
+		return "", err
+	}
+	_, rest, _ := strings.Cut(info, field+":")
+	value, _, _ := strings.Cut(rest, "\r\n")
+	return value, nil
 }

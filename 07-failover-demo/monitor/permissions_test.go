@@ -68,21 +68,40 @@ func TestAuditRulesOnAGrowingCluster(t *testing.T) {
 	servers := []*redistest.Server{cluster.Primary, cluster.Replica, cluster.Target}
 	cluster.AddTarget()
 	servers = append(servers, cluster.Target)
-	for _, server := range servers {
-		addUser(t, server, production.AuditRules, production.ClusterRules)
+	auditWithout := func(removedRules string) monitor.Report {
+		for _, server := range servers {
+			addUser(t, server, production.AuditRules, production.ClusterRules, removedRules)
+		}
+		rdb := redis.NewClusterClient(&redis.ClusterOptions{
+			Addrs:    []string{cluster.Primary.Addr()},
+			Username: "locks", Password: redistest.Password,
+		})
+		defer func() { require.NoError(t, rdb.Close()) }()
+		report, err := monitor.Audit(ctx, rdb, monitor.Limits{})
+		require.NoError(t, err)
+		return report
 	}
 	seedKeys(t, cluster.Primary.Client(t))
 	cluster.BeginMigration("lock:immortal")
 	require.True(t, cluster.MigrateKey("lock:immortal"))
-	rdb := redis.NewClusterClient(&redis.ClusterOptions{
-		Addrs: []string{cluster.Primary.Addr()}, Username: "locks", Password: redistest.Password,
-	})
-	defer func() { require.NoError(t, rdb.Close()) }()
 
-	report, err := monitor.Audit(ctx, rdb, monitor.Limits{})
-	require.NoError(t, err)
-	requireSeedReport(t, report)
+	requireSeedReport(t, auditWithout(""))
 	for _, server := range servers {
 		assert.Empty(t, redistest.Denials(t, server.Client(t)))
 	}
+
+	// The client now uses CLUSTER SLOTS, as older ones do, which omits the new primary.
+	assert.Regexp(t, "is importing its first slot", auditWithout("-cluster|shards").Gaps)
+	assert.Regexp(t, `\+cluster\|nodes`, auditWithout("-cluster|shards -cluster|nodes").Gaps)
+
+	cluster.FinishMigration("lock:immortal")
+	for _, server := range servers {
+		rdb := server.Client(t)
+		knowsNewOwner := func() bool {
+			ranges, _ := rdb.Do(ctx, "CLUSTER", "SLOTS").Slice()
+			return len(ranges) == 4 // the slot splits Primary's range in two
+		}
+		require.Eventually(t, knowsNewOwner, waitFor, tick)
+	}
+	assert.Empty(t, auditWithout("-cluster|shards").Gaps)
 }

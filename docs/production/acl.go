@@ -24,7 +24,7 @@ const GuardRules = "~guard:* +eval +hget +hset"
 
 // AuditRules are for the monitor's Watch and audit. They need no LockRules. SCAN ignores key
 // patterns, so this user can list the names of all keys.
-const AuditRules = "~lock:* +scan +type +pttl +getrange +info"
+const AuditRules = "~lock:* +scan +type +pttl +getrange +info +cluster|nodes"
 
 // SentinelRules are for SentinelUsername, a separate user that is defined on each Sentinel.
 const SentinelRules = "+sentinel|get-master-addr-by-name +sentinel|sentinels +client|setname " +
