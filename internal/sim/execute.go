@@ -74,8 +74,11 @@ func (n *Node) dispatch(r *request) (reply string) {
 	if r.name() == "SUBSCRIBE" {
 		return n.subscribe(r)
 	}
+	hook := n.scriptHook(r)
+	n.server.Server().SetPreHook(hook)
+	defer n.server.Server().SetPreHook(nil)
 	if r.client.OnScript != nil && strings.HasPrefix(strings.ToUpper(r.args[0]), "EVAL") {
-		finishTrace := n.traceScript(r)
+		finishTrace := n.traceScript(r, hook)
 		defer func() { finishTrace(reply) }()
 	}
 	r.conn.peerOutput.Reset()

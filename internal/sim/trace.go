@@ -22,8 +22,9 @@ type Trace struct {
 
 const maxTracedCommands = 12
 
-// traceScript records the commands of the script in r. Call finish with the script's reply.
-func (n *Node) traceScript(r *request) (finish func(reply string)) {
+// traceScript records the commands of the script in r, and passes them on to the next hook. Call
+// finish with the script's reply.
+func (n *Node) traceScript(r *request, next server.Hook) (finish func(reply string)) {
 	lines := scriptArguments(r.args)
 	commands := 0
 	srv := n.server.Server()
@@ -32,11 +33,11 @@ func (n *Node) traceScript(r *request) (finish func(reply string)) {
 	// runs the command itself, and passes the reply on.
 	srv.SetPreHook(func(peer *server.Peer, name string, args ...string) (handled bool) {
 		if peer == r.conn.peer || peer == recorder {
-			return false
+			return next(peer, name, args...)
 		}
 		commands++
 		if commands > maxTracedCommands {
-			return false
+			return next(peer, name, args...)
 		}
 		var reply strings.Builder
 		recorder = server.NewPeer(bufio.NewWriter(&reply))
@@ -49,7 +50,6 @@ func (n *Node) traceScript(r *request) (finish func(reply string)) {
 		return true
 	})
 	return func(reply string) {
-		srv.SetPreHook(nil)
 		if commands > maxTracedCommands {
 			lines = append(lines, fmt.Sprintf("… and %d more", commands-maxTracedCommands))
 		}
