@@ -30,6 +30,11 @@ const deleteThenRestore = `
 // ownKeyIsBusy brings back chapter 03's bug.
 var ownKeyIsBusy = edit{"acquireScript", "redis.call('GET', key) == token", "false"}
 
+// uncheckedPcall makes a script ignore the error of one command.
+func uncheckedPcall(script, command string) []edit {
+	return []edit{{script, "redis.call('" + command + "'", "redis.pcall('" + command + "'"}}
+}
+
 // onRetry makes acquireScript run a command when it finds its own token.
 func onRetry(command string) []edit {
 	return []edit{{"acquireScript", "== token then", "== token then redis.call(" + command + ")"}}
@@ -164,6 +169,7 @@ var causes = map[string]string{
 	"seconds in a broadcast":            "has a mistake",
 	"DEL without a key":                 "lacks a key",
 	"0 if free, then a cleanup":         "the script returns the wrong value",
+	"unchecked pcall of SET":            "redis.pcall",
 }
 
 // traces has the part of the script's trace that reveals a mistake.
@@ -189,6 +195,7 @@ var traces = map[string]string{
 	"Release's reply != 0":           "Result() gives int64(0)",
 	"Renew's reply == 1":             "Result() gives int64(1)",
 	"Renew's reply != 0":             "Result() gives int64(0)",
+	"unchecked pcall of SET":         `NX PX 30000 → {err = "MISCONF`,
 }
 
 var mistakes = map[string][]mistake{
@@ -368,8 +375,18 @@ var mistakes = map[string][]mistake{
 				if err == nil { return released, nil }` + tokenCheckInGo + `
 				return true, rdb.Del(ctx, key).Err()`},
 		}},
+		{"unchecked pcall of SET", "Acquire fails if Redis rejects a write",
+			uncheckedPcall("acquireScript", "SET")},
+		{"rejected write reported as busy", "Acquire fails if Redis rejects a write", []edit{
+			{"acquireScript", "redis.call('SET'", "(redis.pcall('SET'"},
+			{"acquireScript", "ttl) then", "ttl) or {}).ok then"},
+		}},
 	},
 	"04": {
+		{"unchecked pcall of PEXPIRE", "Renew fails if Redis rejects a write", []edit{
+			{"renewScript", "return redis.call('PEXPIRE', key, ttl)",
+				"redis.pcall('PEXPIRE', key, ttl) return 1"},
+		}},
 		{"no drift margin", "The deadline is at least 1% of ttl before", []edit{
 			{"validUntil", " - ttl/100", ""},
 		}},
@@ -527,6 +544,8 @@ var mistakes = map[string][]mistake{
 		}},
 	},
 	"05": {
+		{"unchecked pcall of HSET", "Acquire fails if Redis rejects a write", append(
+			uncheckedPcall("acquireScript", "HSET"), uncheckedPcall("acquireScript", "PEXPIRE")...)},
 		{"PEXPIRE GT on a new key", "Acquire creates a key that expires after ttl", []edit{
 			{"acquireScript", "'PEXPIRE', key, ttl", "'PEXPIRE', key, ttl, 'GT'"},
 		}},

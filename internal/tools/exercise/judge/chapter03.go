@@ -32,7 +32,17 @@ func (s Lock03) lock() lock {
 
 func (l lock) safeReleaseRequirements() []requirement {
 	return slices.Concat(
-		l.tokenRequirements(), l.atomicReleaseRequirements(), l.resendRequirements())
+		l.tokenRequirements(),
+		l.atomicReleaseRequirements(),
+		l.resendRequirements(),
+		[]requirement{l.rejectedWriteRequirement()},
+	)
+}
+
+func (l lock) rejectedWriteRequirement() requirement {
+	return requirement{"Acquire fails if Redis rejects a write in its script", func(tr *trial) {
+		tr.expectRejectedWrite(func() *call { return l.acquire(tr, tr.a.newHold()) })
+	}}
 }
 
 func (l lock) atomicReleaseRequirements() []requirement {

@@ -37,6 +37,7 @@ func (s Lock04) requirements() []requirement {
 		l.acquireRequirements(),
 		[]requirement{l.storesTokenRequirement(), l.crashRequirement()},
 		l.resendRequirements(),
+		[]requirement{l.rejectedWriteRequirement()},
 		l.deadlineRequirements(),
 		l.renewRequirements(),
 		l.watchRequirements(),
@@ -63,6 +64,7 @@ func (l lock) renewRequirements() []requirement {
 		{"Renew returns false for another client's key, and leaves it", l.renewRespectsHolder},
 		{"Renew never extends another client's lock, even after a pause", l.renewsAtomically},
 		{"If Redis fails, Renew returns the error", l.renewReturnsErrors},
+		{"Renew fails if Redis rejects a write in its script", l.renewNoticesRejectedWrite},
 	}
 }
 
@@ -130,6 +132,12 @@ func (l lock) resetsTTL(tr *trial) {
 	tr.suspect("Renew rewrites the key, or does not run PEXPIRE with ttl.Milliseconds().")
 	tr.expectTTL(tr.node, h.ttl)
 	tr.expectUnchanged(value)
+}
+
+func (l lock) renewNoticesRejectedWrite(tr *trial) {
+	h := l.mustAcquire(tr, tr.a)
+	tr.sleep(ttl / 2)
+	tr.expectRejectedWrite(func() *call { return l.renew(tr, h) })
 }
 
 func (l lock) renewReportsExpiry(tr *trial) {

@@ -35,6 +35,7 @@ func (s Lock05) requirements() []requirement {
 	return slices.Concat(
 		l.reentryRequirements(),
 		l.resendRequirements(),
+		[]requirement{l.rejectedWriteRequirement()},
 		l.deadlineRequirements(),
 		[]requirement{
 			{"A nested Acquire never joins another owner, even after a pause", l.nestsAtomically},

@@ -54,7 +54,10 @@ func (s Lock07[Grant]) requirements() []requirement {
 		l.fenceRequirements(),
 		evictions,
 		l.resendRequirements(),
-		[]requirement{{"A resent Acquire also gets a higher fence", l.ordersDespiteLostReply}},
+		[]requirement{
+			{"A resent Acquire also gets a higher fence", l.ordersDespiteLostReply},
+			l.rejectedWriteRequirement(),
+		},
 		l.deadlineRequirements(),
 		data.requirements(),
 		[]requirement{

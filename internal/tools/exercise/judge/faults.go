@@ -15,6 +15,9 @@ import (
 // outageReply is an error that go-redis does not retry.
 const outageReply = "ERR unavailable"
 
+// writeRejectedReply is the reply to every write after a failed snapshot.
+const writeRejectedReply = "MISCONF cannot write"
+
 const errorDropped = "The error of one command is dropped, or is turned into a plain false."
 
 func anyCommand([]string) bool { return true }
@@ -37,6 +40,22 @@ func (tr *trial) expectErrors(start func() *call) {
 	tr.a.note("requests time out")
 	tr.a.timesOut.Store(true)
 	start().expectError("its requests timed out")
+}
+
+// expectRejectedWrite makes a call while scripts cannot write. The call must fail, unless it has
+// set the key's TTL without a script.
+func (tr *trial) expectRejectedWrite(start func() *call) {
+	tr.suspect("The script ignores an error from redis.pcall, which returns it as a table. In Lua, " +
+		"a table is true. Use redis.call, which ends the script with the error.")
+	before := tr.node.TTL(key)
+	tr.node.FailScriptWrites(writeRejectedReply)
+	c := start().within(callTimeout)
+	if tr.node.TTL(key) > before {
+		return
+	}
+	const reason = "Redis rejected the write"
+	c.expectFailure(reason)
+	c.expectError(reason)
 }
 
 // failOnce makes A's next matching command fail without reaching Redis. It spares transactions,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	ch03 "example.com/redislock/03-safe-release"
 	ch04 "example.com/redislock/04-watchdog"
 	ch05 "example.com/redislock/05-reentrant"
 )
@@ -62,4 +63,16 @@ func TestRetriedNestedAcquireMayKeepOrExtendTheTTL(t *testing.T) {
 		}
 		expectAccepted(t, Lock05{acquire, ch05.Release, ch05.Renew})
 	}
+}
+
+func TestAcquireMayUseACheckedPcall(t *testing.T) {
+	const script = `
+		local reply = redis.pcall('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2])
+		if reply and reply.err then return reply end
+		return redis.call('GET', KEYS[1]) == ARGV[1] and 1 or 0`
+	acquire := func(ctx context.Context, rdb redis.UniversalClient, key, token string,
+		ttl time.Duration) (bool, error) {
+		return rdb.Eval(ctx, script, []string{key}, token, ttl.Milliseconds()).Bool()
+	}
+	expectAccepted(t, Lock03{acquire, ch03.Release})
 }
