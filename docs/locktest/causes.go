@@ -44,6 +44,8 @@ var (
 		"check-then-act race: the acquire is not atomic")
 	failsOpen = newCause(acquire02,
 		"fail-open: an error is treated as success")
+	acquireIgnoresPcall = newCause(acquire03,
+		"fail-open: the script ignores an error from redis.pcall; use redis.call", failsOpen)
 	startsWithoutLock = newCause(acquire02,
 		"fail-open: a process that starts while Redis is down runs without the lock")
 	retriesForever = newCause(retry02,
@@ -134,6 +136,9 @@ var (
 		"the holder's deadline is missing, too late, or blocked by I/O")
 	lateDeadline = newCause(validUntil04,
 		"the deadline does not count from when the command was sent", noDeadline)
+	renewalIgnoresPcall = newCause(renew04,
+		"a rejected renewal counts as a success, as when a script ignores an error from redis.pcall",
+		noRenewal, watchdogGivesUp, silentLoss, noDeadline)
 	noReentry = newCause(acquire05,
 		"the lock does not track its owner and the nesting depth")
 	releasedTwice = newCause(acquire05,

@@ -21,10 +21,10 @@ func newScenario(name string, needs capability, sequences ...sequence) scenario 
 
 // The first scenario injects no fault, and all the others depend on it.
 var scenarios = []scenario{
-	newScenario("MutualExclusion", anyLock, mutualExclusion),
+	newScenario("MutualExclusion", anyLock, mutualExclusion, undeclaredWatchdog),
 	newScenario("PauseDuringAcquire", anyLock, pauseDuringAcquire, pauseDuringTakeover),
 	newScenario("RedisDown", anyLock, redisDown, downAtStart),
-	newScenario("RedisRejectsCommands", anyLock, redisRejectsCommands),
+	newScenario("RedisRejectsCommands", anyLock, redisRejectsCommands, redisRejectsScriptWrites),
 	newScenario("ScriptCacheLost", anyLock, scriptCacheLost),
 	newScenario("CrashDuringAcquire", anyLock, crashAfterAcquire, crashDuringAcquire),
 	newScenario("LateRelease", anyLock, lateRelease, rejectedLateRelease,
@@ -40,7 +40,7 @@ var scenarios = []scenario{
 	newScenario("ExtendWithNegativeTTL", extends, extendWithNegativeTTL),
 	newScenario("WorkOutlivesTTL", renews, workOutlivesTTL, secondWorkOutlivesTTL),
 	newScenario("CrashAfterRenewal", renews, crashAfterRenewal),
-	newScenario("FailedRenewal", renews, failedRenewal),
+	newScenario("FailedRenewal", renews, failedRenewal, rejectedRenewalWrites),
 	newScenario("CancelledWhileHolding", renews, cancelledWhileHolding),
 	newScenario("LateRenewal", renews, lateRenewal),
 	newScenario("ReleaseAfterLoss", renews, releaseAfterLoss),

@@ -92,6 +92,19 @@ func redisRejectsCommands(tr *trial) {
 	expectFailClosed(tr)
 }
 
+// writeRejected is the reply to every write after a failed snapshot.
+const writeRejected = "MISCONF cannot write"
+
+// redisRejectsScriptWrites does not affect a lock that acquires without a script, so A may succeed.
+func redisRejectsScriptWrites(tr *trial) {
+	tr.redis.FailScriptWrites(writeRejected)
+	attempt := tr.a.startAcquire()
+	tr.redis.Recover()
+	if attempt.acquired() {
+		tr.b.expectBusy(tr.a, acquireIgnoresPcall)
+	}
+}
+
 const notStored = "A acquires the lock although Redis has not stored it"
 
 func expectFailClosed(tr *trial) {

@@ -85,6 +85,37 @@ func extendWithNegativeTTL(tr *trial) {
 	}
 }
 
+// undeclaredWatchdog denies a verdict to a lock whose renewals no scenario would test.
+func undeclaredWatchdog(tr *trial) {
+	if tr.adapter.Renews {
+		return
+	}
+	tr.a.acquire()
+	before := tr.expiries()
+	tr.outlastTTL()
+	renewed := false
+	for key, expiry := range tr.expiries() {
+		if old, existed := before[key]; existed && expiry > old {
+			renewed = true
+		}
+	}
+	// The renewed key need not be the lock's. It can be a heartbeat, for example.
+	if renewed && !tr.b.tryAcquire() {
+		tr.abort("the lock renews its key, so set Adapter.Renews")
+	}
+}
+
+// expiries returns the time at which each key expires, if it has a TTL.
+func (tr *trial) expiries() map[string]time.Duration {
+	expiries := map[string]time.Duration{}
+	for _, key := range tr.redis.Keys() {
+		if ttl := tr.redis.TTL(key); ttl > 0 && ttl != sim.Forever {
+			expiries[key] = tr.world.Now() + ttl
+		}
+	}
+	return expiries
+}
+
 func workOutlivesTTL(tr *trial) {
 	tr.a.acquire()
 	for range 3 {
@@ -121,6 +152,24 @@ func failedRenewal(tr *trial) {
 	retry := func(e sim.Event) bool { return e.Kind == sim.Command && e.At > recovered }
 	if !tr.a.awaitLoss(held, tr.expiryTime()) && !tr.happened(retry) {
 		tr.b.expectBusy(tr.a, watchdogGivesUp)
+	}
+}
+
+// rejectedRenewalWrites lets a renewal's script run, but not write. A must keep the lock, or be
+// told before its key expires.
+func rejectedRenewalWrites(tr *trial) {
+	if !tr.adapter.ReportsLoss {
+		return
+	}
+	held := tr.a.acquire()
+	tr.redis.FailScriptWrites(writeRejected)
+	tr.a.awaitLoss(held, 2*tr.ttl)
+	tr.redis.Recover()
+	told := time.Now()
+	// Without an expiry, a free lock means only that A has released it after the loss.
+	expired := tr.happened(func(e sim.Event) bool { return e.Kind == sim.Expire })
+	if expired && tr.b.startAcquire().acquired() && time.Since(told) == 0 {
+		tr.fail(safety, renewalIgnoresPcall, "A's key expired before A was told to stop")
 	}
 }
 

@@ -14,6 +14,38 @@ import (
 	"example.com/redislock/docs/locktest"
 )
 
+// Without Renews, no scenario would look at the renewals, so there must be no verdict.
+func TestUndeclaredWatchdogIsAnError(t *testing.T) {
+	for name, lock := range map[string]func(locktest.Env) locktest.TryLock{
+		"correct":                    chapter("04"),
+		"renews other clients' keys": parts{watch: bareExpire}.new,
+		"renews once":                stateless(getThenExpire),
+		"reads a global client":      globalClientLock(),
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := locktest.Run(t, locktest.Adapter{New: lock})
+			assert.ErrorContains(t, err, "set Adapter.Renews")
+		})
+	}
+}
+
+func TestBackgroundCommandsAreNotAWatchdog(t *testing.T) {
+	heartbeat := func(h hold) {
+		for h.sleep(h.TTL / 3) {
+			h.Redis.Set(h.ctx, "alive:"+h.token, 1, h.TTL)
+			h.Redis.Get(h.ctx, h.Name)
+		}
+	}
+	t.Run("correct lock", func(t *testing.T) {
+		assert.Empty(t, problems(t, locktest.Adapter{New: parts{watch: heartbeat}.new}))
+	})
+	t.Run("TTL too long", func(t *testing.T) {
+		lock := ttlScaledBy(1000)
+		lock.watch = heartbeat
+		assert.Contains(t, summaryOf(t, locktest.Adapter{New: lock.new}), "too long")
+	})
+}
+
 func TestLeaderLoopPasses(t *testing.T) {
 	for _, ttl := range []time.Duration{0, time.Minute} {
 		adapter := locktest.Adapter{New: stateless(lead), TTL: ttl, Renews: true, ReportsLoss: true}

@@ -123,6 +123,13 @@ func withWatch(watch watchFunc) locktest.Adapter {
 	return adapter
 }
 
+// withRenewals is withWatch for a watch that keeps renewing the key.
+func withRenewals(watch watchFunc) locktest.Adapter {
+	adapter := withWatch(watch)
+	adapter.Renews = true
+	return adapter
+}
+
 // withDeadline renews once and stops the holder at the deadline that the renewal returns.
 func withDeadline(renew renewFunc) locktest.Adapter {
 	return withWatch(func(ctx context.Context, rdb *redis.Client, key, token string,
