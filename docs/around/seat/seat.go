@@ -47,9 +47,12 @@ func updatedOneRow(result sql.Result, err error) (bool, error) {
 	return rows == 1, err
 }
 
-// ErrTooLate means that the payment was authorized after the reservation had expired, or after
-// another payment had bought the seat.
+// ErrTooLate means that the payment was authorized after the reservation had expired.
 var ErrTooLate = errors.New("the seat is no longer reserved for this buyer")
+
+// ErrAlreadyBought means that the buyer owns the seat through another payment, as after a double
+// click.
+var ErrAlreadyBought = errors.New("this buyer has already bought the seat")
 
 // Bank charges in two phases. An authorization that is never captured lapses after a few days.
 type Bank interface {
@@ -58,11 +61,9 @@ type Bank interface {
 	Cancel(ctx context.Context, payment string) error
 }
 
-// Pay charges buyer for a reserved seat. On ErrTooLate it voids the authorization. After any other
-// error the seat may be sold but unpaid, so a reconciliation job must retry the capture.
-//
-// After a double click, the second call returns ErrTooLate although the first has sold the seat to
-// this buyer. Read the seat's row before you report a failure.
+// Pay charges buyer for a reserved seat. On ErrTooLate, or ErrAlreadyBought after a double click,
+// it voids the authorization. After any other error the seat may be sold but unpaid, so a
+// reconciliation job must retry the capture of the payment in the seat's row.
 func Pay(ctx context.Context, db *sql.DB, bank Bank, seat, buyer string) error {
 	payment, err := bank.Authorize(ctx, buyer) // may take minutes; no lock is held
 	if err != nil {
@@ -76,7 +77,22 @@ func Pay(ctx context.Context, db *sql.DB, bank Bank, seat, buyer string) error {
 	case err != nil:
 		return err
 	case !sold:
-		return errors.Join(ErrTooLate, bank.Cancel(ctx, payment))
+		return errors.Join(whyNotSold(ctx, db, seat, buyer), bank.Cancel(ctx, payment))
 	}
 	return bank.Capture(ctx, payment)
+}
+
+// whyNotSold returns the error for a payment that Sell has rejected.
+func whyNotSold(ctx context.Context, db *sql.DB, seat, buyer string) error {
+	var bought bool
+	err := db.QueryRowContext(ctx, `
+		SELECT EXISTS (SELECT 1 FROM seats WHERE id = $1 AND buyer = $2 AND payment IS NOT NULL)`,
+		seat, buyer).Scan(&bought)
+	switch {
+	case err != nil:
+		return err
+	case bought:
+		return ErrAlreadyBought
+	}
+	return ErrTooLate
 }

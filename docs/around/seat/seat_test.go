@@ -101,9 +101,41 @@ func TestSeat(t *testing.T) {
 		b := new(fakeBank)
 		require.NoError(t, Pay(t.Context(), db, b, "12A", "Ann"))
 		b.prefix = "second "
-		require.ErrorIs(t, Pay(t.Context(), db, b, "12A", "Ann"), ErrTooLate)
+		err := Pay(t.Context(), db, b, "12A", "Ann")
+		require.ErrorIs(t, err, ErrAlreadyBought)
+		require.NotErrorIs(t, err, ErrTooLate)
 		require.Equal(t, []string{"payment of Ann"}, b.captured)
 		require.Equal(t, []string{"second payment of Ann"}, b.cancelled)
+	})
+
+	t.Run("one of many concurrent clicks is captured", func(t *testing.T) {
+		reset(t)
+		require.True(t, reserve(t, "Ann"))
+		var captured atomic.Int32
+		var wg sync.WaitGroup
+		for i := range 20 {
+			wg.Go(func() {
+				b := &fakeBank{prefix: fmt.Sprint(i)}
+				if err := Pay(t.Context(), db, b, "12A", "Ann"); err != nil {
+					assert.ErrorIs(t, err, ErrAlreadyBought)
+					assert.Len(t, b.cancelled, 1)
+				}
+				captured.Add(int32(len(b.captured)))
+			})
+		}
+		wg.Wait()
+		require.EqualValues(t, 1, captured.Load())
+	})
+
+	t.Run("another buyer's purchase is not ours", func(t *testing.T) {
+		reset(t)
+		require.True(t, reserve(t, "Ann"))
+		expireReservation(t, db)
+		require.True(t, reserve(t, "Bob"))
+		require.NoError(t, Pay(t.Context(), db, new(fakeBank), "12A", "Bob"))
+		err := Pay(t.Context(), db, new(fakeBank), "12A", "Ann")
+		require.ErrorIs(t, err, ErrTooLate)
+		require.NotErrorIs(t, err, ErrAlreadyBought)
 	})
 
 	t.Run("reservation expires without a competing buyer", func(t *testing.T) {
