@@ -11,6 +11,7 @@ import (
 
 // Cached returns the value of key. On a miss, one caller runs fill and caches the result for ttl.
 // An empty value counts as a miss, so fill should return a placeholder instead, such as "none".
+// Code that changes what fill reads must call Invalidate.
 //
 // The lock has the same name as the entry, so a locker on the same Redis needs a key prefix.
 // Without one, a miss returns an error, and a concurrent call can return the lock's token as the
@@ -24,7 +25,30 @@ func Cached(
 		if err != nil {
 			return "", err
 		}
-		return value, rdb.Set(ctx, key, value, ttl).Err()
+		if err := rdb.Set(ctx, key, value, ttl).Err(); err != nil {
+			return value, err
+		}
+		// If the lock was lost, Invalidate has not waited for this fill, so the value may be stale.
+		if watchdog.FromContext(ctx).Extend(ctx, lockTTL) != nil {
+			return value, rdb.Del(context.WithoutCancel(ctx), key).Err()
+		}
+		return value, nil
 	}
 	return loadOrCompute(ctx, locker, key, loader(rdb, key), fillAndStore)
+}
+
+// Invalidate deletes the entry. Call it after the change has been committed, and retry if it fails.
+// It waits for the entry's lock, because a fill in progress may be about to store the old value.
+func Invalidate(
+	ctx context.Context, rdb redis.UniversalClient, locker *watchdog.Locker, key string,
+) error {
+	// The change is committed, so continue even if the caller gives up. Outwait a crashed fill.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*lockTTL)
+	defer cancel()
+	lock, err := locker.Lock(ctx, key, lockTTL)
+	if err != nil {
+		return err
+	}
+	defer lock.Unlock(ctx) // A loss is harmless: any later fill reads the new value.
+	return rdb.Del(ctx, key).Err()
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
+	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
 	"example.com/redislock/internal/testenv"
@@ -107,16 +108,18 @@ func TestCachedOnABrokenConnection(t *testing.T) {
 	})
 }
 
-// B changes the price and invalidates the entry during A's slow fill. Unless B holds the lock too,
-// A then caches the old price.
-func TestCachedWhileThePriceChanges(t *testing.T) {
+// B changes the price while A's slow fill is returning the old one.
+func TestInvalidateDuringAFill(t *testing.T) {
+	cancelled, cancel := context.WithCancel(ctx)
+	cancel()
 	tests := []struct {
-		name        string
-		writerLocks bool
-		want        string
+		name      string
+		writerCtx context.Context
+		loseLock  bool
 	}{
-		{name: "writer locks", writerLocks: true, want: "80"},
-		{name: "writer does not lock", want: "95"},
+		{name: "no fault", writerCtx: ctx},
+		{name: "the writer's request is cancelled", writerCtx: cancelled},
+		{name: "the fill loses its lock", writerCtx: ctx, loseLock: true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -130,30 +133,60 @@ func TestCachedWhileThePriceChanges(t *testing.T) {
 					time.Sleep(2 * time.Second)
 					return fmt.Sprint(value), nil
 				}
-				update := func(ctx context.Context) error {
-					price.Store(80)
-					return b.Redis().Del(ctx, priceKey).Err()
-				}
-
 				a.Enqueue(func() {
 					_, err := cachedPrice(a, slowFill)
 					assert.NoError(t, err)
 				})
 				w.AdvanceTo(time.Second)
-				b.Enqueue(func() {
-					if !tt.writerLocks {
-						assert.NoError(t, update(ctx))
-						return
-					}
-					locker := watchdog.New(b.Redis())
-					assert.NoError(t, locker.Do(ctx, priceKey, 30*time.Second, update))
-				})
-				w.AdvanceTo(time.Minute)
+				if tt.loseLock {
+					node.Delete("lock:" + priceKey)
+				}
+
+				price.Store(80)
+				locker := watchdog.New(b.Redis())
+				assert.NoError(t, Invalidate(tt.writerCtx, b.Redis(), locker, priceKey))
+				w.AdvanceTo(5 * time.Second)
 
 				got, err := cachedPrice(a, slowFill)
 				require.NoError(t, err)
-				assert.Equal(t, tt.want, got)
+				assert.Equal(t, "80", got)
+				assert.Equal(t, "80", node.Value(priceKey))
 			})
 		})
 	}
+}
+
+func TestInvalidateOutwaitsACrashedFill(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		a, b := w.AddClient("A", node), w.AddClient("B", node)
+		a.CrashAfter(func(args []string) bool { return resp.Name(args) == "SET" })
+		a.Do(func() {
+			_, _ = cachedPrice(a, func(context.Context) (string, error) { return "95", nil })
+		})
+		require.Equal(t, "95", node.Value(priceKey))
+
+		assert.NoError(t, Invalidate(ctx, b.Redis(), watchdog.New(b.Redis()), priceKey))
+		assert.Empty(t, node.Value(priceKey))
+	})
+}
+
+func TestInvalidateReportsAHungFill(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		node.Set("lock:"+priceKey, "a hung fill", time.Hour)
+		rdb := w.AddClient("A", node).Redis()
+		assert.ErrorIs(t, Invalidate(ctx, rdb, watchdog.New(rdb), priceKey), watchdog.ErrNotAcquired)
+		assert.Equal(t, time.Minute, w.Now())
+	})
+}
+
+func TestInvalidateOnABrokenConnection(t *testing.T) {
+	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
+		trial.Node.Set(priceKey, "95", time.Hour)
+		rdb := trial.Client.Redis()
+		assert.NoError(trial, Invalidate(ctx, rdb, watchdog.New(rdb), priceKey))
+		assert.Empty(trial, trial.Node.Value(priceKey))
+		assert.Empty(trial, trial.Node.Value("lock:"+priceKey))
+	})
 }

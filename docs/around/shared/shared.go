@@ -13,6 +13,8 @@ import (
 	watchdog "example.com/redislock/04-watchdog/production"
 )
 
+const lockTTL = 30 * time.Second
+
 // loadOrCompute returns the value from load. On a miss (an empty string), one caller runs compute,
 // which stores the value, while the others wait for the lock. A value from compute is used even if
 // it comes with an error, so compute must never return a partial one.
@@ -24,7 +26,7 @@ func loadOrCompute(
 	if value != "" || err != nil {
 		return value, err
 	}
-	err = locker.Do(ctx, name, 30*time.Second, func(ctx context.Context) error {
+	err = locker.Do(ctx, name, lockTTL, func(ctx context.Context) error {
 		stored, err := load(ctx) // the previous holder may have stored it
 		if err != nil {
 			return err

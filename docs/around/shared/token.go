@@ -1,6 +1,7 @@
 package shared
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -17,14 +18,22 @@ type Tokens struct {
 	Lasts   time.Duration // the access token's lifetime; if 0, the token is not cached
 }
 
-// AccessToken returns the account's access token, calling refresh if it has expired. Cancelling ctx
-// does not interrupt refresh, which runs until the deadline of ctx, or for a minute if it has none.
+// ErrLoginChanged means that the stored refresh token was deleted or replaced during the refresh,
+// as by a logout or a new login. Call AccessToken again to use the current login, if there is one.
+var ErrLoginChanged = errors.New("the login changed during the refresh")
+
+// refreshTimeout replaces the caller's deadline once the refresh token is being spent.
+const refreshTimeout = time.Minute
+
+// AccessToken returns the account's access token, calling refresh if it has expired. Once refresh
+// has started, it gets refreshTimeout, whatever happens to ctx. For an account that is logged out,
+// AccessToken returns redis.Nil.
 //
 // If refresh times out or the new tokens cannot be stored, the refresh token may be spent, and the
 // user has to log in again. So leave go-redis's retries enabled in rdb. It must also read from the
 // primary, without a client-side cache, because a stale read returns a spent token.
 //
-// Code that logs the user out or in must hold the same lock: pass account as the lock's name.
+// To log the user out or in, first delete or replace the refresh token, and then the access token.
 func AccessToken(
 	ctx context.Context, rdb redis.UniversalClient, locker *watchdog.Locker,
 	account string, refresh func(ctx context.Context, token string) (Tokens, error),
@@ -41,45 +50,66 @@ func AccessToken(
 		if ctx.Err() != nil {
 			return "", context.Cause(ctx) // After a loss, another holder may have spent the token.
 		}
-		// From here on, ignore a cancellation: the provider spends the token even if we hang up.
-		refreshCtx, cancel := withDeadlineOnly(ctx)
+		// The provider spends the token even if we hang up, so from here on, ignore the caller.
+		ctx = context.WithoutCancel(ctx)
+		refreshCtx, cancel := context.WithTimeout(ctx, refreshTimeout)
 		defer cancel()
 		tokens, err := refresh(refreshCtx, token)
 		if err != nil {
 			return "", err
 		}
-		// The old token is spent, so store the new one even if the caller has given up.
-		return storeTokens(context.WithoutCancel(ctx), rdb, accessKey, refreshKey, tokens)
+		tokens.Refresh = cmp.Or(tokens.Refresh, token)
+		if err := replaceRefreshToken(ctx, rdb, refreshKey, token, tokens.Refresh); err != nil {
+			return "", err
+		}
+		return cacheAccessToken(ctx, rdb, accessKey, refreshKey, tokens)
 	}
 	return loadOrCompute(ctx, locker, account, loader(rdb, accessKey), refreshAndStore)
 }
 
-// storeTokens stores the refresh token, then caches and returns the access token. It uses no
-// transaction, because go-redis does not resend one that gets no reply.
-func storeTokens(
+// replaceScript is an idempotent compare-and-set. It must not store the access token too: while a
+// slot migrates, a script with two keys can fail, which would lose the login.
+const replaceScript = `-- replace: 1 stored, 0 the login has changed
+local key, old, new = KEYS[1], ARGV[1], ARGV[2]
+local current = redis.call('GET', key)
+if current == new then return 1 end
+if current ~= old then return 0 end
+redis.call('SET', key, new)
+return 1`
+
+// replaceRefreshToken stores next, unless the stored token is no longer old.
+func replaceRefreshToken(
+	ctx context.Context, rdb redis.UniversalClient, key, old, next string,
+) error {
+	stored, err := rdb.Eval(ctx, replaceScript, []string{key}, old, next).Bool()
+	if err == nil && !stored {
+		return ErrLoginChanged
+	}
+	return err
+}
+
+// cacheScript caches the access token only for the login that it belongs to.
+const cacheScript = `-- cache: 1 stored, 0 the login has changed
+local accessKey, refreshKey, access, refresh, ttl = KEYS[1], KEYS[2], ARGV[1], ARGV[2], ARGV[3]
+if redis.call('GET', refreshKey) ~= refresh then return 0 end
+redis.call('SET', accessKey, access, 'PX', ttl)
+return 1`
+
+// cacheAccessToken returns the access token even if Redis fails, since the login is safe by then.
+func cacheAccessToken(
 	ctx context.Context, rdb redis.UniversalClient, accessKey, refreshKey string, tokens Tokens,
 ) (string, error) {
-	if tokens.Refresh != "" {
-		if err := rdb.Set(ctx, refreshKey, tokens.Refresh, 0).Err(); err != nil {
-			return "", err
-		}
-	}
 	if tokens.Access == "" {
 		return "", errors.New("refresh returned no access token")
 	}
-	if tokens.Lasts <= 0 {
-		return tokens.Access, nil // Set would cache it forever.
+	ttl := (tokens.Lasts - tokens.Lasts/10).Milliseconds() // leave time to use it
+	if ttl <= 0 {
+		return tokens.Access, nil
 	}
-	ttl := tokens.Lasts - tokens.Lasts/10 // leave time to use it
-	return tokens.Access, rdb.Set(ctx, accessKey, tokens.Access, ttl).Err()
-}
-
-// withDeadlineOnly returns a context that ignores the cancellation of ctx, but keeps its deadline.
-// If ctx has none, it times out after a minute.
-func withDeadlineOnly(ctx context.Context) (context.Context, context.CancelFunc) {
-	deadline, ok := ctx.Deadline()
-	if !ok {
-		deadline = time.Now().Add(time.Minute)
+	keys := []string{accessKey, refreshKey}
+	stored, err := rdb.Eval(ctx, cacheScript, keys, tokens.Access, tokens.Refresh, ttl).Bool()
+	if err == nil && !stored {
+		return "", ErrLoginChanged
 	}
-	return context.WithDeadline(context.WithoutCancel(ctx), deadline)
+	return tokens.Access, err
 }

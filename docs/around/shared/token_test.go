@@ -3,13 +3,17 @@ package shared
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
+	"example.com/redislock/internal/redistest"
 	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
@@ -143,25 +147,33 @@ func slowRefresh(d time.Duration) func(context.Context, string) (Tokens, error) 
 	}
 }
 
-// The refresh outlasts the TTL, so the lock must also stay held after the caller has cancelled.
-func TestAccessTokenIsStoredAfterTheCallerCancels(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
-		node.Set(refreshKey, "refresh 1", time.Hour)
-		a := w.AddClient("A", node)
-		requestCtx, hangUp := context.WithCancel(ctx)
-		a.Do(func() {
-			refresh := slowRefresh(45 * time.Second)
-			_, err := AccessToken(requestCtx, a.Redis(), watchdog.New(a.Redis()), "shop", refresh)
-			assert.NoError(t, err)
-		})
+// The refresh outlasts the TTL, so the lock must also stay held after the caller has given up.
+func TestAccessTokenIsStoredAfterTheCallerGivesUp(t *testing.T) {
+	for _, reason := range []string{"cancellation", "deadline"} {
+		t.Run(reason, func(t *testing.T) {
+			timeline.Run(t, func(w *sim.World) {
+				node := w.AddNode("Redis")
+				node.Set(refreshKey, "refresh 1", time.Hour)
+				a := w.AddClient("A", node)
+				requestCtx, hangUp := context.WithTimeout(ctx, time.Second)
+				defer hangUp()
+				a.Do(func() {
+					locker, refresh := watchdog.New(a.Redis()), slowRefresh(45*time.Second)
+					_, err := AccessToken(requestCtx, a.Redis(), locker, "shop", refresh)
+					assert.NoError(t, err)
+				})
 
-		hangUp()
-		w.AdvanceTo(44 * time.Second)
-		assert.Positive(t, node.TTL("lock:shop"))
-		w.AdvanceTo(46 * time.Second)
-		assert.Equal(t, "refresh 2", node.Value(refreshKey))
-	})
+				if reason == "cancellation" {
+					hangUp()
+				}
+				w.AdvanceTo(44 * time.Second)
+				assert.Positive(t, node.TTL("lock:shop"))
+				w.AdvanceTo(46 * time.Second)
+				assert.Equal(t, "refresh 2", node.Value(refreshKey))
+				assert.Equal(t, "access 2", node.Value(accessKey))
+			})
+		})
+	}
 }
 
 // The lock is lost while A reads the refresh token, so another holder may have spent it.
@@ -193,18 +205,94 @@ func TestAccessTokenLimitsAHungRefresh(t *testing.T) {
 		node := w.AddNode("Redis")
 		node.Set(refreshKey, "refresh 1", 0)
 		rdb := w.AddClient("A", node).Redis()
-		timeToFail := func(ctx context.Context) time.Duration {
-			start := time.Now()
-			_, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", slowRefresh(10*time.Minute))
-			assert.ErrorIs(t, err, context.DeadlineExceeded)
-			return time.Since(start)
-		}
-
-		for _, timeout := range []time.Duration{time.Second, 2 * time.Minute} {
-			requestCtx, cancel := context.WithTimeout(ctx, timeout)
-			assert.Equal(t, timeout, timeToFail(requestCtx))
-			cancel()
-		}
-		assert.Equal(t, time.Minute, timeToFail(ctx), "the caller has no deadline")
+		_, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", slowRefresh(10*time.Minute))
+		assert.ErrorIs(t, err, context.DeadlineExceeded)
+		assert.Equal(t, time.Minute, w.Now())
 	})
+}
+
+// The refresh loses its lock, and the user logs out or in before one of its two writes.
+func TestAccessTokenKeepsAChangeOfLogin(t *testing.T) {
+	for name, login := range map[string]string{"logout": "", "login": "another login"} {
+		for _, rotated := range []string{"refresh 2", ""} {
+			for write := 1; write <= 2; write++ {
+				title := fmt.Sprintf("%s before write %d of %q", name, write, rotated)
+				t.Run(title, func(t *testing.T) {
+					timeline.Run(t, func(w *sim.World) { changeLogin(w, login, rotated, write) })
+				})
+			}
+		}
+	}
+}
+
+// changeLogin stores login as the refresh token, or deletes it, just before A's nth write.
+func changeLogin(w *sim.World, login, rotated string, n int) {
+	node := w.AddNode("Redis")
+	node.Set(refreshKey, "refresh 1", 0)
+	a := w.AddClient("A", node)
+	locker := watchdog.New(w.AddClient("A's lock", node).Redis())
+	a.PauseBefore(func(args []string) bool {
+		if resp.Name(args) != "GET" {
+			n--
+		}
+		return n == 0
+	})
+	refresh := func(context.Context, string) (Tokens, error) {
+		return Tokens{Access: "access 2", Refresh: rotated, Lasts: time.Hour}, nil
+	}
+	a.Do(func() {
+		access, err := AccessToken(ctx, a.Redis(), locker, "shop", refresh)
+		assert.ErrorIs(w, err, ErrLoginChanged)
+		assert.Empty(w, access)
+	})
+
+	node.Delete("lock:shop")
+	node.Delete(refreshKey)
+	if login != "" {
+		node.Set(refreshKey, login, 0)
+	}
+	node.Delete(accessKey)
+	a.Resume()
+	w.AdvanceTo(time.Second)
+
+	assert.Equal(w, login, node.Value(refreshKey))
+	assert.Empty(w, node.Value(accessKey))
+}
+
+// Without a logout, a loss must not discard the only valid refresh token.
+func TestAccessTokenIsStoredAfterALoss(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		node.Set(refreshKey, "refresh 1", 0)
+		rdb := w.AddClient("A", node).Redis()
+		time.AfterFunc(time.Second, func() { node.Delete("lock:shop") })
+
+		access, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", slowRefresh(15*time.Second))
+		assert.NoError(t, err)
+		assert.Equal(t, "access 2", access)
+		assert.Equal(t, "refresh 2", node.Value(refreshKey))
+	})
+}
+
+// While a slot migrates, Redis rejects a script if only one of its two keys exists.
+func TestAccessTokenWhileItsSlotMigrates(t *testing.T) {
+	cluster := redistest.StartCluster(t)
+	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{cluster.Primary.Addr()}})
+	t.Cleanup(func() { _ = rdb.Close() })
+	locker := watchdog.New(cluster.Primary.Client(t), watchdog.WithRequestTimeout(5*time.Second))
+	require.NoError(t, rdb.Set(ctx, refreshKey, "refresh", 0).Err())
+	refresh := func(_ context.Context, token string) (Tokens, error) {
+		return Tokens{Access: "access", Refresh: token + " rotated", Lasts: time.Hour}, nil
+	}
+
+	cluster.BeginMigration(refreshKey)
+	access, err := AccessToken(ctx, rdb, locker, "shop", refresh)
+	require.NoError(t, err)
+	assert.Equal(t, "access", access)
+	assert.Equal(t, "refresh rotated", rdb.Get(ctx, refreshKey).Val())
+
+	cluster.FinishMigration(refreshKey)
+	_, err = AccessToken(ctx, rdb, locker, "shop", refresh)
+	require.NoError(t, err)
+	assert.Equal(t, "access", rdb.Get(ctx, accessKey).Val())
 }
