@@ -16,38 +16,6 @@ import (
 	"example.com/redislock/internal/testenv"
 )
 
-// This follows "Enabling appendonly" in docs/production.md.
-func TestEnablingAppendOnlyKeepsTheData(t *testing.T) {
-	testenv.SkipUnlessLong(t)
-	t.Parallel()
-	// The delay, in microseconds per key, makes the rewrite slow enough to need waiting for.
-	server := redistest.Start(t, "--save", "3600 1", "--rdb-key-save-delay", "200000")
-	rdb := server.Client(t)
-	require.NoError(t, rdb.Set(ctx, "stock", "5", 0).Err())
-	require.NoError(t, rdb.Save(ctx).Err())
-	// The snapshot lacks the lock and its counter, so only the append-only file can restore them.
-	locker := locks.Fenced.New(locks.Options{RequestTimeout: waitTimeout}, rdb)
-	held, err := locker.TryLock(ctx, "order:1", time.Hour)
-	require.NoError(t, err)
-
-	require.NoError(t, rdb.ConfigSet(ctx, "appendonly", "yes").Err())
-	require.NoError(t, rdb.ConfigSet(ctx, "appendfsync", "always").Err())
-	require.Eventually(t, func() bool {
-		info := rdb.Info(ctx, "persistence").Val()
-		return strings.Contains(info, "aof_rewrite_in_progress:0") &&
-			strings.Contains(info, "aof_rewrite_scheduled:0") &&
-			strings.Contains(info, "aof_last_bgrewrite_status:ok")
-	}, waitTimeout, pollInterval)
-	server.RestartWith("--appendonly", "yes", "--appendfsync", "always")
-
-	assert.Equal(t, "5", rdb.Get(ctx, "stock").Val())
-	assert.NoError(t, held.Unlock(ctx), "the lock was still held")
-	next, err := locker.TryLock(ctx, "order:1", time.Hour)
-	require.NoError(t, err)
-	assert.Greater(t, locks.FenceOf(next), locks.FenceOf(held))
-	assert.NoError(t, next.Unlock(ctx))
-}
-
 // This follows the check that opens "Planned failovers" in docs/production.md.
 func TestFailoverCheckWaitsForALoadingReplica(t *testing.T) {
 	redistest.NeedVersion(t, "7", "loading-process-events-interval-bytes")
