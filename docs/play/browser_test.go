@@ -51,6 +51,7 @@ func startBrowser(t *testing.T) *browser {
 		"--headless=new", "--remote-debugging-pipe", "--user-data-dir=" + dir, "--no-first-run",
 		"--disable-background-networking", "--disable-component-update", "--disable-sync",
 		"--disable-gpu", "--disable-dev-shm-usage",
+		"--disable-ipc-flooding-protection", // allows more than 200 moves in ten seconds
 	}
 	if os.Geteuid() == 0 {
 		args = append(args, "--no-sandbox") // Chromium's sandbox refuses to run as root

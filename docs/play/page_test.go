@@ -28,8 +28,15 @@ func TestFileURL(t *testing.T) {
 	require.Equal(t, "file:///C:/play/index.html", fileURL("C:/play/index.html"))
 }
 
-// The subtests share one browser, because it is slow to start, and so they share the saved
-// progress and the screen size too. Their JavaScript reads the global variables of play.js.
+// player is a browser that knows the game.
+type player struct {
+	*browser
+	levels []game.Level
+	page   string // the file URL of index.html
+}
+
+// The subtests share one browser, because it is slow to start. Their JavaScript reads the page's
+// global variables.
 func TestPage(t *testing.T) {
 	levels, err := game.Read("levels.js")
 	require.NoError(t, err)
@@ -39,210 +46,219 @@ func TestPage(t *testing.T) {
 	}
 	path, err := filepath.Abs("index.html")
 	require.NoError(t, err)
-	page := fileURL(path)
-	b := startBrowser(t)
-	b.setScreen(desktopWidth, "light")
-	run := func(name string, test func(t *testing.T)) {
-		t.Run(name, func(t *testing.T) {
-			b.t = t
-			test(t)
-		})
-	}
+	p := &player{browser: startBrowser(t), levels: levels, page: fileURL(path)}
+	p.open(p.page)
 
+	p.testEveryState()
+	p.testPlay()
+	p.testWithoutJavaScript()
+}
+
+// subtest runs a test on a desktop screen, without saved progress. It fails on a script error, and
+// on a request to the network.
+func (p *player) subtest(name string, test func(t *testing.T)) {
+	parent := p.t
+	defer func() { p.t = parent }()
+	parent.Run(name, func(t *testing.T) {
+		p.t = t
+		p.exceptions = nil
+		p.requestedURLs = nil
+		p.setScreen(desktopWidth, "light")
+		p.run("localStorage.clear()")
+		test(t)
+		require.Empty(t, p.exceptions)
+		for _, url := range p.requestedURLs {
+			require.Regexp(t, "^(file|data):", url, "the page must need no network")
+		}
+	})
+}
+
+// visit opens the page afresh at a fragment such as "#2".
+func (p *player) visit(fragment string) {
+	p.t.Helper()
+	p.open(p.page + fragment)
+}
+
+// play clicks the buttons of some moves.
+func (p *player) play(moves string) {
+	p.t.Helper()
+	for _, move := range moves {
+		p.click(moveButton(move))
+	}
+}
+
+func (p *player) testPlay() {
 	for _, width := range []int{phoneWidth, desktopWidth} {
-		run(fmt.Sprintf("every level, %d wide, with the mouse", width), func(*testing.T) {
-			b.setScreen(width, "light")
-			b.playAll(page, levels, b.click)
+		p.subtest(fmt.Sprintf("every level, %d wide, with the mouse", width), func(*testing.T) {
+			p.setScreen(width, "light")
+			p.playAll(p.click)
 		})
-		run(fmt.Sprintf("every level, %d wide, with the keyboard", width), func(*testing.T) {
-			b.setScreen(width, "dark")
-			b.playAll(page, levels, b.tabAndEnter)
+		p.subtest(fmt.Sprintf("every level, %d wide, with the keyboard", width), func(*testing.T) {
+			p.setScreen(width, "dark")
+			p.playAll(p.tabAndEnter)
 		})
 	}
 
-	run("hints lead to the break", func(t *testing.T) {
-		b.open(page + "#2")
-		for range levels[1].Breaking("")[0] {
-			b.click("#hint")
-			b.click("#hint")
-			b.click(".hinted")
+	p.subtest("hints lead to the break", func(t *testing.T) {
+		p.visit("#2")
+		for range p.levels[1].Breaking("")[0] {
+			p.click("#hint")
+			p.click("#hint")
+			p.click(".hinted")
 		}
-		b.waitForText("#verdict h3", "You broke it")
+		p.waitForText("#verdict h3", "You broke it")
 	})
 
-	run("rewind returns to the last breakable state", func(t *testing.T) {
-		b.open(page + "#2/AAABBB")
-		b.waitForText("#verdict h3", "No violation")
-		b.click("#verdict .main")
-		b.waitFor("schedule === 'AA'")
+	p.subtest("rewind returns to the last breakable state", func(t *testing.T) {
+		p.visit("#2/AAABBB")
+		p.waitForText("#verdict h3", "No violation")
+		p.click("#verdict .main")
+		p.waitFor("schedule === 'AA'")
 	})
 
-	run("a dead end is explained and offers a rewind", func(t *testing.T) {
-		b.open(page + "#2")
+	p.subtest("a dead end is explained and offers a rewind", func(t *testing.T) {
+		p.visit("#2")
 		for _, move := range "AtBA" {
-			b.waitForText("#tip", "")
-			b.click(moveButton(move))
+			p.waitForText("#tip", "")
+			p.click(moveButton(move))
 		}
-		b.waitForText("#tip", "A's GET returned B's token. You cannot break it from here.")
-		b.click("#undo")
-		b.waitForText("#tip", "You cannot break it from here.")
-		b.click("#back")
-		b.waitFor("schedule === 'A'")
-		b.waitForText("#tip", "You can break it in 4 moves. "+levels[1].Hint)
-		b.waitForText("#hint", "Show me")
+		p.waitForText("#tip", "A's GET returned B's token. You cannot break it from here.")
+		p.click("#undo")
+		p.waitForText("#tip", "You cannot break it from here.")
+		p.click("#back")
+		p.waitFor("schedule === 'A'")
+		p.waitForText("#tip", "You can break it in 4 moves. "+p.levels[1].Hint)
+		p.waitForText("#hint", "Show me")
 	})
 
 	// A layout shift would make a fast player hit the wrong button.
 	for _, width := range []int{phoneWidth, desktopWidth} {
-		run(fmt.Sprintf("the buttons stay where they are, %d wide", width), func(t *testing.T) {
-			b.setScreen(width, "light")
-			b.open(page + "#2")
+		p.subtest(fmt.Sprintf("the buttons stay where they are, %d wide", width), func(t *testing.T) {
+			p.setScreen(width, "light")
+			p.visit("#2")
 			positions := "[...document.querySelectorAll('#moves button, #undo')]" +
 				".map(e => Math.round(e.getBoundingClientRect().y))"
 			var before, after []int
-			b.eval(&before, positions)
+			p.eval(&before, positions)
 			for _, move := range "AtBtAB" {
-				b.run("document.querySelector(%s).click()", moveButton(move))
-				b.eval(&after, "currentState().final ? [] : "+positions)
+				p.run("document.querySelector(%s).click()", moveButton(move))
+				p.eval(&after, "currentState().final ? [] : "+positions)
 				if len(after) == 0 {
 					break
 				}
 				require.Equal(t, before, after, "after %c", move)
-				b.waitFor("$('rows').lastChild.getBoundingClientRect().bottom <= innerHeight")
+				p.waitFor("$('rows').lastChild.getBoundingClientRect().bottom <= innerHeight")
 			}
 		})
 	}
 
-	run("all schedules can be checked before the first move", func(t *testing.T) {
-		b.open(page + "#3")
-		b.run("localStorage.clear()")
-		b.open(page + "#3")
-		b.call("Emulation.setEmulatedMedia", object{"features": []object{}})
+	p.subtest("all schedules can be checked before the first move", func(t *testing.T) {
+		p.visit("#3")
+		p.call("Emulation.setEmulatedMedia", object{"features": []object{}})
 		var counted string
-		b.eval(&counted, "(() => { $('all').click(); return $('all').textContent; })()")
+		p.eval(&counted, "(() => { $('all').click(); return $('all').textContent; })()")
 		require.Equal(t, "1 of 22 are safe", counted)
-		b.waitForText("#verdict h3", "Safe in every schedule")
-		b.setScreen(desktopWidth, "light")
-		b.click("#verdict .main")
-		b.waitForText("#goal", levels[3].Goal)
+		p.waitForText("#verdict h3", "Safe in every schedule")
+		p.setScreen(desktopWidth, "light")
+		p.click("#verdict .main")
+		p.waitForText("#goal", p.levels[3].Goal)
 	})
 
-	run("arrow keys step through schedules", func(*testing.T) {
-		b.open(page + "#1")
-		b.click("[data-move=A]")
-		b.click("[data-move=a]")
-		b.run("document.querySelector('#runs').focus()")
-		b.pressKey("ArrowRight")
-		b.waitFor("schedule === allSchedules[allSchedules.indexOf('Aa') + 1]")
-		b.waitFor("document.activeElement.id === 'runs'")
+	p.subtest("arrow keys step through schedules", func(*testing.T) {
+		p.visit("#1")
+		p.click("[data-move=A]")
+		p.click("[data-move=a]")
+		p.run("document.querySelector('#runs').focus()")
+		p.pressKey("ArrowRight")
+		p.waitFor("schedule === allSchedules[allSchedules.indexOf('Aa') + 1]")
+		p.waitFor("document.activeElement.id === 'runs'")
 	})
 
-	run("a delayed command is shown in flight", func(*testing.T) {
-		b.open(page + "#2/AA")
-		b.waitForText(".in-flight .A", "DEL in flight")
+	p.subtest("a delayed command is shown in flight", func(*testing.T) {
+		p.visit("#2/AA")
+		p.waitForText(".in-flight .A", "DEL in flight")
 	})
 
-	run("a phone shows the buttons and the code together", func(*testing.T) {
-		b.setScreen(phoneWidth, "light")
-		b.open(page + "#2/AAtB")
-		b.waitFor("$('code').getBoundingClientRect().bottom <= innerHeight")
-	})
-
-	run("every state renders", func(t *testing.T) {
-		for i, l := range levels {
-			b.open(fmt.Sprintf("%s#%d", page, i+1))
-			var shown int
-			b.eval(&shown, `Object.keys(level.states).map(s => {
-				schedule = s;
-				drawMoves();
-				drawVerdict();
-				drawTimeline([]);
-			}).length`)
-			require.Len(t, l.States, shown)
-		}
+	p.subtest("a phone shows the buttons and the code together", func(*testing.T) {
+		p.setScreen(phoneWidth, "light")
+		p.visit("#2/AAtB")
+		p.waitFor("$('code').getBoundingClientRect().bottom <= innerHeight")
 	})
 
 	// Back undoes a move, a reload keeps the state, and the URL does not reveal the moves.
-	run("history", func(t *testing.T) {
-		b.open(page + "#2")
-		b.click("[data-move=A]")
-		b.click("[data-move=t]")
-		b.waitFor("schedule === 'At' && location.hash === '#2'")
-		b.run("history.back()")
-		b.waitFor("schedule === 'A'")
-		b.call("Page.reload", nil)
-		b.waitFor("document.readyState === 'complete' && " +
+	p.subtest("history", func(t *testing.T) {
+		p.visit("#2")
+		p.click("[data-move=A]")
+		p.click("[data-move=t]")
+		p.waitFor("schedule === 'At' && location.hash === '#2'")
+		p.run("history.back()")
+		p.waitFor("schedule === 'A'")
+		p.call("Page.reload", nil)
+		p.waitFor("document.readyState === 'complete' && " +
 			"schedule === 'A' && levelNumber === 2")
-		b.click("#levels [aria-current]") // restarts the level
-		b.waitFor("schedule === ''")
-		b.open(page + "#9/nonsense")
-		b.waitFor("schedule === '' && levelNumber === 1")
+		p.click("#levels [aria-current]") // restarts the level
+		p.waitFor("schedule === ''")
+		p.visit("#9/nonsense")
+		p.waitFor("schedule === '' && levelNumber === 1")
 	})
 
-	run("a schedule can be shared as a link or a command", func(*testing.T) {
-		b.run("localStorage.clear()") // the recipient has no saved progress
-		for i, l := range levels {
+	p.subtest("a schedule can be shared as a link or a command", func(*testing.T) {
+		for i, l := range p.levels {
 			if breaking := l.Breaking(""); len(breaking) > 0 {
-				b.open(fmt.Sprintf("%s#%d/%s", page, i+1, breaking[0]))
-				b.waitForText("#verdict h3", "This schedule breaks it")
-				b.waitForText("#verdict code:last-child",
+				p.visit(fmt.Sprintf("#%d/%s", i+1, breaking[0]))
+				p.waitForText("#verdict h3", "This schedule breaks it")
+				p.waitForText("#verdict code:last-child",
 					fmt.Sprintf("go test -v ./internal/game/levelgen -run TestWay -way=%d/%s", i+1,
 						breaking[0]))
-				b.click("#verdict .main") // "Try it yourself"
-				b.waitFor("schedule === '' && levelNumber === %v", i+1)
+				p.click("#verdict .main") // "Try it yourself"
+				p.waitFor("schedule === '' && levelNumber === %v", i+1)
 			}
 		}
 	})
+}
 
-	run("without JavaScript there is a picture", func(t *testing.T) {
-		b.setScreen(phoneWidth, "dark")
-		b.call("Emulation.setScriptExecutionDisabled", object{"value": true})
-		b.open(page)
-		b.waitFor("document.querySelector('#picture').checkVisibility()")
-		b.waitFor("document.querySelector('#picture').textContent.includes('DEL → 1')")
-		b.checkLegibility()
+func (p *player) testWithoutJavaScript() {
+	p.subtest("without JavaScript there is a picture", func(t *testing.T) {
+		p.setScreen(phoneWidth, "dark")
+		p.call("Emulation.setScriptExecutionDisabled", object{"value": true})
+		p.visit("")
+		p.waitFor("document.querySelector('#picture').checkVisibility()")
+		p.waitFor("document.querySelector('#picture').textContent.includes('DEL → 1')")
+		p.checkLegibility()
 	})
-
-	b.t = t
-	require.Empty(t, b.exceptions)
-	for _, url := range b.requestedURLs {
-		require.Regexp(t, "^(file|data):", url, "the page must need no network")
-	}
 }
 
 // moveButton returns the selector of a move's button.
 func moveButton(move rune) string { return fmt.Sprintf("[data-move=%c]", move) }
 
 // playAll completes every level in order and checks legibility at each step.
-func (b *browser) playAll(page string, levels []game.Level, press func(selector string)) {
-	b.t.Helper()
-	b.open(page)
-	b.run("localStorage.clear()")
-	b.open(page)
-	for i, l := range levels {
-		b.waitForText("#goal", l.Goal)
+func (p *player) playAll(press func(selector string)) {
+	p.t.Helper()
+	p.visit("")
+	for i, l := range p.levels {
+		p.waitForText("#goal", l.Goal)
 		breaking := l.Breaking("")
 		schedule := l.Complete()[0]
 		if len(breaking) > 0 {
 			schedule = breaking[0]
 		}
 		for _, move := range schedule {
-			b.checkLegibility()
+			p.checkLegibility()
 			press(moveButton(move))
-			b.waitFor("document.querySelector('#announcement').textContent") // for screen readers
+			p.waitFor("document.querySelector('#announcement').textContent") // for screen readers
 		}
 		if len(breaking) > 0 {
-			b.waitForText("#verdict h3", "You broke it")
+			p.waitForText("#verdict h3", "You broke it")
 		} else {
-			b.waitForText("#verdict h3", "No violation")
-			b.checkLegibility()
+			p.waitForText("#verdict h3", "No violation")
+			p.checkLegibility()
 			press("#verdict .main")
-			b.waitForText("#verdict h3", "Safe in every schedule")
+			p.waitForText("#verdict h3", "Safe in every schedule")
 		}
-		b.checkLegibility()
-		if i < len(levels)-1 {
+		p.checkLegibility()
+		if i < len(p.levels)-1 {
 			press("#verdict .main")
 		}
 	}
-	b.waitFor("document.querySelectorAll('#levels .done').length === %v", len(levels))
+	p.waitFor("document.querySelectorAll('#levels .done').length === %v", len(p.levels))
 }

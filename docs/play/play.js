@@ -55,7 +55,7 @@ const stateAfter = move => level.states[schedule + move]; // undefined if the mo
 const isBroken = moves => level.states[moves].violation > 0;
 const isBreakable = () => allSchedules.some(isBroken);
 const isInFlight = client => stateAfter(client)?.delayed;
-const lastMover = () => schedule.slice(-1).toUpperCase();
+const lastMover = () => schedule.match(/[ab]$/i)?.[0].toUpperCase(); // undefined after a wait
 const otherClient = client => (client === "A" ? "B" : "A");
 const cellsOf = client =>
   currentState().rows.map(row => level.rows[row][COLUMNS.indexOf(client)]);
@@ -252,7 +252,7 @@ function hintText(solution) {
   }
   const client = lastMover();
   const otherToken = `GET → ${otherClient(client)}'s token`;
-  const sawOtherToken = cellsOf(client).some((cell) => cell.includes(otherToken));
+  const sawOtherToken = client && cellsOf(client).some(cell => cell.includes(otherToken));
   const reason = sawOtherToken ? `${client}'s GET returned ${otherClient(client)}'s token. ` : "";
   return reason + "You cannot break it from here.";
 }

@@ -1,0 +1,94 @@
+// Reaches every state of the open level by its buttons, and undoes each move. It returns the
+// schedules that it reached, and throws at the first state that the page does not show correctly.
+(number, withHints) => {
+  const { states, rows } = levels[number - 1];
+  const breaking = Object.keys(states).filter(moves => states[moves].violation);
+  const find = selector => document.querySelector(selector);
+  const findAll = selector => [...document.querySelectorAll(selector)];
+  const reached = [];
+  let at = ""; // the schedule that the page should show
+
+  let scriptError = "";
+  addEventListener("error", event => (scriptError = event.message));
+
+  function expect(what, got, want) {
+    if (JSON.stringify(got) === JSON.stringify(want)) return;
+    throw Error(`#${number}/${at}: ${what}: ${JSON.stringify(got)}, want ${JSON.stringify(want)}`);
+  }
+
+  function press(selector) {
+    const button = find(selector);
+    expect(`${selector} is usable`, button.checkVisibility() && button.ariaDisabled, "false");
+    button.click();
+    expect("script error", scriptError, "");
+  }
+
+  function checkTimeline() {
+    const shown = findAll("#rows tr:not(.in-flight)");
+    const texts = shown.map(row =>
+      [...row.cells].map(cell => {
+        const bar = cell.matches(".holding") ? "┃ " : "";
+        return (bar + (cell.lastChild?.textContent ?? "")).trim();
+      }),
+    );
+    const recorded = states[at].rows.map(row => rows[row]);
+    expect("timeline", texts, at ? recorded : [["0s", "", "", "", "free"]]);
+    const redRow = shown.findIndex(row => row.matches(".violation")) + 1;
+    expect("red row", redRow, states[at].violation ?? 0);
+  }
+
+  function checkCode() {
+    for (const client of ["A", "B"]) {
+      const marked = findAll("#code div").findIndex(line => line.classList.contains(client));
+      const span = levels[number - 1].spans[states[at].spans?.[client]];
+      expect(`${client}'s line of code`, marked, span ? span[0] : -1);
+    }
+  }
+
+  function checkHint() {
+    const tip = find("#tip").textContent;
+    const wins = breaking.filter(moves => moves.startsWith(at));
+    if (states[at].final) return expect("hint", tip, "");
+    if (!withHints && !tip) return;
+    if (breaking.length === 0) {
+      return expect("hint", tip, "It may be impossible. Check all schedules.");
+    }
+    if (wins.length === 0) {
+      return expect(`dead end in "${tip}"`, tip.endsWith("You cannot break it from here."), true);
+    }
+    const shortest = Math.min(...wins.map(moves => moves.length));
+    expect("moves in the hint", Number(tip.match(/in (\d+) move/)?.[1]), shortest - at.length);
+    press("#hint"); // "Show me"
+    const next = at + find(".hinted").dataset.move;
+    const helps = wins.some(moves => moves.length === shortest && moves.startsWith(next));
+    expect(`${next} leads to a shortest win`, helps, true);
+  }
+
+  function check() {
+    checkTimeline();
+    checkCode();
+    checkHint();
+  }
+
+  function step(selector, target) {
+    if (!withHints) hint = Hint.NONE; // a dead end turns hints on for the rest of the level
+    at = target;
+    press(selector);
+    check();
+  }
+
+  function visit(moves) {
+    reached.push(moves);
+    for (const move of "ABabt") {
+      if (!states[moves + move]) continue;
+      step(`[data-move="${move}"]`, moves + move);
+      visit(moves + move);
+      step("#undo", moves);
+    }
+  }
+
+  if (withHints) press("#hint");
+  check();
+  visit("");
+  return reached;
+}
