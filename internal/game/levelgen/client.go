@@ -14,11 +14,13 @@ type client struct {
 	*story.Actor               // calls the lock and records the calls in the history
 	tracker      originTracker // which code sent its latest command, for the page to highlight
 	tryLockAt    time.Duration // when it called TryLock
+	frozenAt     origin        // its latest command before it froze
 }
 
 // clientState summarises a client's history. It determines the player's legal moves.
 type clientState struct {
 	started  bool // it has called TryLock
+	busy     bool // it found the lock busy
 	holding  bool // it is in the critical section
 	sawItem  bool // the item was in stock when it read
 	inFlight bool // a command waits for the player to deliver it
@@ -50,6 +52,7 @@ func (s *scheduler) stateOf(c *client) clientState {
 		case e.Kind == sim.Leave:
 			state.holding = false
 		case e.Kind == sim.Return || e.Text == sim.Crashes:
+			state.busy = e.Text == sim.Busy
 			state.done = true
 		case isSchedulerEvent(e):
 			state.inFlight = e.Text != sim.Resumes

@@ -29,10 +29,10 @@ type origin struct {
 	rejected bool // the storage rejected the client's write
 }
 
-// originTracker remembers the origin of a client's latest command.
+// originTracker remembers the origins of a client's commands.
 type originTracker struct {
 	mu   sync.Mutex
-	last origin
+	sent []origin
 }
 
 // watch installs a hook that tracks the commands sent by the chapter in dir.
@@ -45,7 +45,7 @@ func (o *originTracker) watch(c *sim.Client, dir string) {
 		// The timeline does not show chapter 07's second round.
 		if !resp.IsSetup([]string{cmd.Name()}) && !strings.HasPrefix(sender.script, "-- settle") {
 			o.mu.Lock()
-			o.last = sender
+			o.sent = append(o.sent, sender)
 			o.mu.Unlock()
 		}
 		return next(ctx, cmd)
@@ -56,7 +56,13 @@ func (o *originTracker) watch(c *sim.Client, dir string) {
 func (o *originTracker) latest() origin {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.last
+	return o.sent[len(o.sent)-1]
+}
+
+func (o *originTracker) first() origin {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.sent[0]
 }
 
 // caller returns the innermost stack frame that belongs to the chapter in dir.
@@ -79,12 +85,16 @@ func caller(dir string) origin {
 func (s *scheduler) origins() map[string]origin {
 	origins := map[string]origin{}
 	for _, c := range s.clients {
-		last := c.tracker.latest()
-		if s.stateOf(c).rejected {
-			last = origin{rejected: true} // matters more than the release that follows it
-		}
-		if last != (origin{}) {
-			origins[c.Name()] = last
+		switch state := s.stateOf(c); {
+		case !state.started:
+		case state.rejected: // matters more than the release that follows it
+			origins[c.Name()] = origin{rejected: true}
+		case state.frozen: // the simulator runs its watchdog, but holds the commands back
+			origins[c.Name()] = c.frozenAt
+		case state.busy: // the timeline does not show chapter 07's cleanup
+			origins[c.Name()] = c.tracker.first()
+		default:
+			origins[c.Name()] = c.tracker.latest()
 		}
 	}
 	return origins

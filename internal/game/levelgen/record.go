@@ -89,5 +89,20 @@ func (res result) rows() (rows [][]string, violation int) {
 		row[game.ColumnRedis] = strings.TrimPrefix(row[game.ColumnRedis], "N1 N2 N3: ")
 		rows[i] = row
 	}
+	for i := len(rows) - 1; i > 0; i-- {
+		if isCleanup(rows[i-1], rows[i]) {
+			rows = slices.Delete(rows, i, i+1)
+			if violation > i {
+				violation--
+			}
+		}
+	}
 	return rows, violation
+}
+
+// isCleanup reports whether row is the release that follows a busy acquire in chapter 07. It undoes
+// a minority of votes, so it would make no sense in the game, which draws the nodes as one Redis.
+func isCleanup(previous, row []string) bool {
+	column := slices.Index(previous, "EVAL acquire → busy")
+	return column >= 0 && row[column] == "EVAL release → 0"
 }

@@ -159,6 +159,7 @@ func (s *scheduler) injectFault(c *client) {
 	if s.fault == sim.Crashes {
 		c.Crash()
 	} else {
+		c.frozenAt = c.tracker.latest()
 		c.Freeze()
 		s.finishWork(c)
 	}
