@@ -22,6 +22,14 @@ type Level struct {
 	Spans  [][2]int         `json:"spans"`  // first and last index in Code of each highlight
 	Rows   [][]string       `json:"rows"`   // distinct timeline rows, of NumColumns cells each
 	States map[string]State `json:"states"` // by schedule
+
+	Refusals []Refusal `json:"refusals"` // distinct values of State.Refused
+}
+
+// Refusal explains why a move is unavailable.
+type Refusal struct {
+	Action string `json:"action"` // the move's label
+	Reason string `json:"reason"`
 }
 
 // The columns of a timeline row.
@@ -40,10 +48,13 @@ type Text struct {
 	Goal   string `json:"goal"`
 	Intro  string `json:"intro"`
 	Hint   string `json:"hint,omitempty"`
-	Broken string `json:"broken,omitempty"` // explains the violation
-	Proof  string `json:"proof,omitempty"`  // explains why there is none
+	Broken string `json:"broken,omitempty"` // true of every schedule that breaks the lock
+	Safe   string `json:"safe"`             // true of every other complete schedule
+	Proof  string `json:"proof,omitempty"`  // explains why no schedule breaks the lock
 	Bounds string `json:"bounds,omitempty"` // states what the search assumes
 	Next   string `json:"next"`             // leads to the next level
+
+	Pending string `json:"pending,omitempty"` // describes a command that waits for its move
 }
 
 // State is the result of a schedule.
@@ -54,6 +65,9 @@ type State struct {
 
 	Rows  []int          `json:"rows"`            // the timeline, as indexes in Level.Rows
 	Spans map[string]int `json:"spans,omitempty"` // by client, an index in Level.Spans
+
+	// The level's moves that cannot follow, each with an index in Level.Refusals.
+	Refused map[string]int `json:"refused,omitempty"`
 
 	Final     bool   `json:"final,omitempty"`     // no move is left
 	Violation int    `json:"violation,omitempty"` // the offending row, counted from 1, or 0
@@ -68,6 +82,9 @@ func StepMove(client string) string { return client }
 
 // FaultMove returns the move that crashes or pauses a client.
 func FaultMove(client string) string { return strings.ToLower(client) }
+
+// AllMoves lists the moves in the order in which the game offers them.
+var AllMoves = []string{StepMove("A"), StepMove("B"), FaultMove("A"), FaultMove("B"), WaitMove}
 
 // LastMover returns the client that a schedule's last move affects, or "" if there is none.
 func LastMover(schedule string) string {
@@ -86,8 +103,7 @@ func (l Level) Chapter() string {
 // Moves returns the moves that can follow a schedule.
 func (l Level) Moves(schedule string) []string {
 	var moves []string
-	candidates := []string{StepMove("A"), StepMove("B"), FaultMove("A"), FaultMove("B"), WaitMove}
-	for _, move := range candidates {
+	for _, move := range AllMoves {
 		if _, ok := l.States[schedule+move]; ok {
 			moves = append(moves, move)
 		}

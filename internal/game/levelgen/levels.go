@@ -27,18 +27,24 @@ type rules struct {
 // unlimitedWaits exceeds the number of waits in any schedule.
 const unlimitedWaits = 9
 
-// Specs lists the levels in order.
+// introducesC ends the introduction of each level in which the holders sell nothing.
+const introducesC = " After your last move, a third client, C, tries the lock."
+
+// Specs lists the levels in order. A player can start at any of them.
 var Specs = []LevelSpec{{
 	Lock: "01",
 	Text: game.Text{
 		Title: "Crash",
 		Goal:  "Block every client forever.",
-		Intro: "You can crash one client at any point.",
-		Hint:  "Acquiring this lock takes two commands.",
+		Intro: "The lock is a Redis key, which should expire after 30 seconds: its time to " +
+			"live (TTL). You can crash one client while it uses the lock." + introducesC,
+		Hint: "Acquiring this lock takes two commands.",
 		Broken: "{1} crashed between SETNX and PEXPIRE, so its key has no TTL and never " +
 			"expires. An hour later, client C still finds the lock busy. This is a " +
 			"deadlock.",
-		Next: "Lock 02 creates the key and sets its TTL atomically, with SET NX PX.",
+		Safe:    "An hour later, client C acquires the lock.",
+		Next:    "Lock 02 creates the key and sets its TTL atomically, with SET NX PX.",
+		Pending: "not sent yet", // or a crash could not stop it
 	},
 	rules: rules{stepCommands: true, fault: sim.Crashes, probeAt: time.Hour},
 }, {
@@ -46,13 +52,15 @@ var Specs = []LevelSpec{{
 	Text: game.Text{
 		Title: "Release race",
 		Goal:  "Make one client delete the other's lock.",
-		Intro: "The key expires after 30 seconds. Both clients finish in time, but the " +
-			"network can delay a command.",
+		Intro: "The key holds its owner's token and expires after 30 seconds. The work " +
+			"always ends in time, but the network can delay a command." + introducesC,
 		Hint: "To release, a client checks its token (GET) and then deletes the key (DEL).",
 		Broken: "This is a check-then-act race. {1}'s GET returned its own token, but before " +
-			"its DEL arrived, the key expired and {2} acquired the lock. Now client C " +
-			"enters the critical section while {2} is still in it.",
-		Next: "Lock 03 compares and deletes atomically.",
+			"its DEL arrived, the key expired and {2} acquired the lock. The DEL removed " +
+			"{2}'s key, so client C acquires the lock before {2} has released it.",
+		Safe:    "Neither client deleted the other's lock.",
+		Next:    "Lock 03 compares and deletes atomically.",
+		Pending: "in flight",
 	},
 	rules: rules{stepCommands: true, finishInTime: true, maxWaits: unlimitedWaits},
 }, {
@@ -60,13 +68,15 @@ var Specs = []LevelSpec{{
 	Text: game.Text{
 		Title: "Atomic release",
 		Goal:  "Try again: make one client delete the other's lock.",
-		Intro: "The rules are the same, but the release is now a Lua script. Is the race " +
-			"still possible?",
+		Intro: "The release is now one Lua script. As in level 2, the work always ends in " +
+			"time, but the network can delay a command." + introducesC,
+		Safe: "Neither client deleted the other's lock.",
 		Proof: "Redis runs a Lua script atomically, so no client can acquire the lock " +
 			"between the comparison and the delete.",
 		Bounds: "The search covers two clients that each try to acquire the lock once and " +
-			"finish within the TTL.",
-		Next: "What if the work takes longer than the TTL?",
+			"finish their work within the TTL.",
+		Next:    "What if the work takes longer than the TTL?",
+		Pending: "in flight",
 	},
 	rules: rules{stepCommands: true, finishInTime: true, maxWaits: unlimitedWaits},
 }, {
@@ -75,11 +85,12 @@ var Specs = []LevelSpec{{
 		Title: "Slow holder",
 		Goal:  "Get both clients into the critical section at once.",
 		Intro: "A shop has one item left, and the lock holder sells it. The sale can now " +
-			"take longer than the 30-second TTL.",
+			"take longer than the key's 30-second TTL.",
 		Hint: "Redis expires the key even if its holder is still working.",
 		Broken: "Mutual exclusion is violated, and both clients sold the last item. {2}'s " +
-			"lease expired during its work, and {2} did not notice.",
-		Next: "Lock 04 adds a watchdog, which renews the lease while the holder works.",
+			"key expired during its work, and {2} did not notice.",
+		Safe: "The clients were never in the critical section together.",
+		Next: "Lock 04 adds a watchdog, which renews the TTL while the holder works.",
 	},
 	rules: rules{sells: true, maxWaits: unlimitedWaits},
 }, {
@@ -87,12 +98,14 @@ var Specs = []LevelSpec{{
 	Text: game.Text{
 		Title: "GC pause",
 		Goal:  "Sell the last item twice.",
-		Intro: "A watchdog now renews the lease, so waiting is not enough. But you can " +
-			"freeze one client, as a long GC pause or a VM stall does.",
+		Intro: "The holder sells a shop's last item. A watchdog now renews its key's TTL, " +
+			"so waiting is not enough. But you can freeze one client in the middle of " +
+			"its work, as a long GC pause or a VM stall does.",
 		Hint: "The pause also stops the client's watchdog.",
-		Broken: "Both clients sold the last item. The lease expired during the pause, and the" +
+		Broken: "Both clients sold the last item. The key expired during the pause, and the" +
 			" paused client wrote as soon as it resumed, before it could notice. No lock " +
 			"can prevent this on its own.",
+		Safe: "The item was sold only once.",
 		Next: "Lock 07 gives each holder a fencing token, so that the storage can reject " +
 			"the stale write.",
 	},
@@ -102,15 +115,18 @@ var Specs = []LevelSpec{{
 	Text: game.Text{
 		Title: "Fencing token",
 		Goal:  "Try again: sell the last item twice.",
-		Intro: "Each holder now gets a fencing token (1, 2, and so on) and sends it to the " +
-			"storage with every read and write. Can a stale write get through?",
-		Proof: "Fencing tokens increase with every acquisition. The storage remembers the " +
-			"highest one that it has seen, so it rejects a paused client once a newer " +
-			"holder has read or written.",
+		Intro: "As in level 5, you can freeze one client. But each holder now gets a " +
+			"fencing token (1, 2, and so on) and sends it to the shop's storage with " +
+			"every read and write. Can a stale write get through?",
+		Safe: "The item was sold only once.",
+		Proof: "A pause can still put both clients in the critical section, but the item " +
+			"is sold only once. Fencing tokens increase with every acquisition. The " +
+			"storage remembers the highest one that it has seen, so it rejects a paused " +
+			"client once a newer holder has read or written.",
 		Bounds: "The search covers two clients that each try to acquire the lock once, with " +
 			"at most one pause, two 30-second waits and no Redis failure.",
-		Next: "That was the last level. The chapters explain each lock, its code and its " +
-			"limits.",
+		Next: "That was the last level. The course's chapters explain each lock, its code " +
+			"and its limits.",
 	},
 	rules: rules{sells: true, fault: sim.Freezes, maxWaits: 2},
 }}

@@ -15,9 +15,10 @@ import (
 type result struct {
 	history *sim.History
 	finding sim.Finding
-	next    []string          // the legal moves
-	last    game.State        // see scheduler.last
-	origins map[string]origin // by client
+	next    []string                // the legal moves
+	refused map[string]game.Refusal // the other moves
+	last    game.State              // see scheduler.last
+	origins map[string]origin       // by client
 }
 
 // play runs a schedule against the real lock, followed by the epilogue if no move is left.
@@ -27,14 +28,14 @@ func (spec LevelSpec) play(t *testing.T, schedule string) (res result) {
 	history := timeline.Run(t, func(w *sim.World) {
 		s := newScheduler(spec, w)
 		for i, letter := range schedule {
-			if moves := s.moves(); !slices.Contains(moves, string(letter)) {
+			if moves, _ := s.moves(); !slices.Contains(moves, string(letter)) {
 				illegalMove = fmt.Sprintf("lock %s: after %q, move %q is not one of %q",
 					spec.Lock, schedule[:i], letter, moves)
 				return
 			}
 			s.move(string(letter))
 		}
-		res.next = s.moves()
+		res.next, res.refused = s.moves()
 		res.last = s.last
 		res.origins = s.origins()
 		if len(res.next) == 0 {

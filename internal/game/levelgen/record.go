@@ -19,6 +19,7 @@ func (spec LevelSpec) Record(t *testing.T) game.Level {
 	l := game.Level{Folder: ch.Dir, Text: spec.Text, States: map[string]game.State{}}
 	var rows interner[[game.NumColumns]string]
 	var origins interner[origin]
+	var refusals interner[game.Refusal]
 	for _, schedule := range slices.Sorted(maps.Keys(runs)) {
 		res := runs[schedule]
 		state := res.last
@@ -38,8 +39,13 @@ func (spec LevelSpec) Record(t *testing.T) game.Level {
 				state.Spans[name] = origins.intern(res.origins[name])
 			}
 		}
+		state.Refused = map[string]int{}
+		for _, move := range slices.Sorted(maps.Keys(res.refused)) {
+			state.Refused[move] = refusals.intern(res.refused[move])
+		}
 		l.States[schedule] = state
 	}
+	l.Refusals = refusals.values
 	for _, row := range rows.values {
 		l.Rows = append(l.Rows, row[:])
 	}

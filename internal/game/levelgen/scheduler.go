@@ -1,6 +1,7 @@
 package levelgen
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -19,6 +20,8 @@ const (
 	// coincide with one of the lock's timers, and their order would be random.
 	stepOffset = 40 * time.Microsecond
 )
+
+const waitAction = "30 seconds pass"
 
 // scheduler applies a player's moves to two simulated clients.
 type scheduler struct {
@@ -54,27 +57,72 @@ func newScheduler(spec LevelSpec, w *sim.World) *scheduler {
 	return s
 }
 
-// moves returns the legal moves.
-func (s *scheduler) moves() (moves []string) {
+// moves returns the legal moves, and why each of the level's other moves is unavailable. Both are
+// empty when the schedule is complete.
+func (s *scheduler) moves() (legal []string, refused map[string]game.Refusal) {
 	broken := sim.Check(withoutSchedulerEvents(s.History())).Verdict != sim.Safe
 	crashed := s.faultUsed && s.fault == sim.Crashes
 	if broken || crashed {
-		return nil
+		return nil, nil
+	}
+	refused = map[string]game.Refusal{}
+	offer := func(move, action, obstacle string) {
+		if obstacle == "" {
+			legal = append(legal, move)
+		} else {
+			refused[move] = game.Refusal{Action: action, Reason: obstacle}
+		}
 	}
 	for _, c := range s.clients {
 		state := s.stateOf(c)
-		if !state.done {
-			moves = append(moves, game.StepMove(c.Name()))
+		status := "is done"
+		if state.busy {
+			status = "found it busy"
 		}
-		if s.fault != "" && !s.faultUsed && state.started && !state.done {
-			moves = append(moves, game.FaultMove(c.Name()))
+		offer(game.StepMove(c.Name()), status, stepObstacle(state))
+		if s.fault != "" {
+			offer(game.FaultMove(c.Name()), s.fault, s.faultObstacle(state))
 		}
 	}
-	keyWillExpire := s.Redis.TTL("lock:"+s.Key) > 0
-	if keyWillExpire && s.waits < s.maxWaits {
-		moves = append(moves, game.WaitMove)
+	if s.maxWaits > 0 {
+		offer(game.WaitMove, waitAction, s.waitObstacle())
 	}
-	return moves
+	if len(legal) == 0 {
+		return nil, nil
+	}
+	return legal, refused
+}
+
+// stepObstacle returns why a client cannot advance, or "" if it can.
+func stepObstacle(state clientState) string {
+	if state.done {
+		return "a client tries only once"
+	}
+	return ""
+}
+
+// faultObstacle returns why a client cannot crash or freeze, or "" if it can.
+func (s *scheduler) faultObstacle(state clientState) string {
+	switch {
+	case s.faultUsed:
+		return "only once per schedule"
+	case !state.started:
+		return "it has not started yet"
+	case state.done:
+		return "it has already finished"
+	}
+	return ""
+}
+
+// waitObstacle returns why the clock cannot advance, or "" if it can.
+func (s *scheduler) waitObstacle() string {
+	switch {
+	case s.waits == s.maxWaits:
+		return fmt.Sprintf("only %d times per schedule", s.maxWaits)
+	case s.Redis.TTL("lock:"+s.Key) <= 0:
+		return "there is no key to expire"
+	}
+	return ""
 }
 
 // move makes one move, a second after the previous one.
@@ -168,7 +216,7 @@ func (s *scheduler) injectFault(c *client) {
 
 // wait lets one TTL pass.
 func (s *scheduler) wait() {
-	s.last.Action = "30 seconds pass"
+	s.last.Action = waitAction
 	s.waits++
 	for _, c := range s.clients {
 		if s.finishInTime && s.stateOf(c).holding {

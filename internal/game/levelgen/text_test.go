@@ -63,3 +63,68 @@ func TestBusyIsAClientsLastRow(t *testing.T) {
 		}
 	}
 }
+
+// transcript returns the clients' labels in order, one per line, such as "A: DEL → 1". It includes
+// each expiry.
+func transcript(l game.Level, schedule string) string {
+	var text strings.Builder
+	for _, row := range l.States[schedule].Rows {
+		for i, name := range []string{"A", "B", "C"} {
+			if label := strings.Trim(l.Rows[row][game.ColumnA+i], "┃‖† "); label != "" {
+				text.WriteString(name + ": " + label + "\n")
+			}
+		}
+		if l.Rows[row][game.ColumnRedis] == "expired" {
+			text.WriteString("expired\n")
+		}
+	}
+	return text.String()
+}
+
+// Each case quotes a level's Broken or Safe, and restates it as a pattern for the transcript.
+func TestVerdictsAreTrueOfEverySchedule(t *testing.T) {
+	const soldTwice = `writes stock: 0.*writes stock: 0`
+	levels := readLevels(t)
+	for _, tc := range []struct {
+		level         int
+		quote         string
+		always, never string
+	}{
+		{1, "{1} crashed between SETNX and PEXPIRE", `{1}: SETNX → 1.*{1}: crashes`, `{1}: PEXP`},
+		{1, "C still finds the lock busy", `C: ← busy`, `expired`},
+		{1, "C acquires the lock", `C: enters`, ""},
+		{
+			2, "before its DEL arrived, the key expired and {2} acquired the lock",
+			`{1}: GET → {1}'s token\nexpired\n{2}: SET.*{2}: enters.*{1}: DEL → 1`, "",
+		},
+		{2, "C acquires the lock before {2} has released it", `C: enters`, `{2}: DEL`},
+		{4, "both clients sold the last item", soldTwice, ""},
+		{4, "{2}'s key expired during its work", `{2}: reads.*expired.*{2}: writes`, ""},
+		{5, "Both clients sold the last item", soldTwice, ""},
+		{
+			5, "The key expired during the pause, and the paused client wrote as soon as",
+			`freezes.*expired.*resumes\n.: writes`, "",
+		},
+		{5, "sold only once", `writes stock: 0`, soldTwice},
+		{6, "sold only once", `writes stock: 0`, soldTwice},
+	} {
+		l := levels[tc.level-1]
+		require.Contains(t, l.Broken+l.Safe, tc.quote)
+		aboutBroken := strings.Contains(l.Broken, tc.quote)
+		for _, schedule := range l.Complete() {
+			if broken := l.States[schedule].Violation > 0; broken != aboutBroken {
+				continue
+			}
+			clients := strings.NewReplacer("{1}", "A", "{2}", "B")
+			if game.LastMover(schedule) == "B" {
+				clients = strings.NewReplacer("{1}", "B", "{2}", "A")
+			}
+			text := transcript(l, schedule)
+			require.Regexp(t, "(?s)"+clients.Replace(tc.always), text, "%d/%s", tc.level, schedule)
+			if tc.never != "" {
+				require.NotRegexp(t, "(?s)"+clients.Replace(tc.never), text, "%d/%s", tc.level,
+					schedule)
+			}
+		}
+	}
+}

@@ -14,8 +14,9 @@ import (
 // playFrom plays the levels from index first until the player quits.
 func playFrom(levels []game.Level, first int, in io.Reader, out io.Writer) {
 	input := bufio.NewScanner(in)
-	const intro = "Clients A and B share a Redis lock, and ┃ marks the critical section. " +
-		"You are the scheduler."
+	const intro = "Clients A and B share a Redis lock. It should admit one at a time to the " +
+		"critical section: the work that it protects, marked ┃. You are the scheduler: you " +
+		"choose what happens next. Find an order of moves, a schedule, that breaks the lock."
 	fmt.Fprint(out, term.Wrap(intro, ""))
 	for i, l := range levels[first:] {
 		fmt.Fprintf(out, "\nLevel %d of %d, lock %s: %s\n%s", first+i+1, len(levels), l.Chapter(),
@@ -50,6 +51,8 @@ func playLevel(l game.Level, input *bufio.Scanner, out io.Writer) bool {
 			return true
 		case 1 <= number && number <= len(moves):
 			schedule += moves[number-1]
+		case line != "":
+			fmt.Fprintf(out, "%q is not one of the choices.\n", line)
 		}
 	}
 }
@@ -65,15 +68,26 @@ func prompt(l game.Level, schedule string, out io.Writer) {
 	for i, move := range l.Moves(schedule) {
 		fmt.Fprintf(out, "  %d  %s\n", i+1, describe(l, schedule+move))
 	}
+	for _, move := range game.AllMoves {
+		if i, ok := l.States[schedule].Refused[move]; ok {
+			refusal := l.Refusals[i]
+			fmt.Fprintf(out, "  -  %s (%s)\n", label(move, refusal.Action), refusal.Reason)
+		}
+	}
 	fmt.Fprint(out, "Type a number, or   u: undo   h: hint   q: quit ")
 }
 
-// describe returns the label of a schedule's last move.
-func describe(l game.Level, schedule string) string {
-	text := l.States[schedule].Action
+// label puts the client that a schedule's last move affects, if any, before an action.
+func label(schedule, action string) string {
 	if client := game.LastMover(schedule); client != "" {
-		text = client + " " + text
+		return client + " " + action
 	}
+	return action
+}
+
+// describe returns the label and the command of a schedule's last move.
+func describe(l game.Level, schedule string) string {
+	text := label(schedule, l.States[schedule].Action)
 	if command := l.States[schedule].Command; command != "" {
 		text += ": " + command
 	}
@@ -89,9 +103,21 @@ func hint(l game.Level, schedule string) string {
 		next := describe(l, breaking[0][:len(schedule)+1])
 		return "You can still break it. " + l.Hint + " Next: " + next + "."
 	case len(l.Breaking("")) > 0:
-		return "You cannot break it from here. Undo a move."
+		return "You cannot break it from here. " + undoAdvice(l, schedule)
 	}
-	return fmt.Sprintf("None of the %d schedules breaks this lock.", len(l.Complete()))
+	return fmt.Sprintf("All %d schedules are safe.", len(l.Complete()))
+}
+
+// undoAdvice says how far back the last chance to break a breakable lock is.
+func undoAdvice(l game.Level, schedule string) string {
+	moves := 1
+	for len(l.Breaking(schedule[:len(schedule)-moves])) == 0 {
+		moves++
+	}
+	if moves == 1 {
+		return "Undo 1 move."
+	}
+	return fmt.Sprintf("Undo %d moves.", moves)
 }
 
 // verdict explains the outcome of a complete schedule.
@@ -104,11 +130,11 @@ func verdict(l game.Level, schedule string) string {
 			last, other = other, last
 		}
 		explanation := strings.NewReplacer("{1}", last, "{2}", other).Replace(l.Broken)
-		return fmt.Sprintf("You broke it. %s %d of the %d schedules end like this. %s",
+		return fmt.Sprintf("You broke it. %s %d of the %d schedules break the lock. %s",
 			explanation, breaking, total, l.Next)
 	case breaking > 0:
-		return "No violation. Another schedule breaks the lock."
+		return "This schedule is safe. " + l.Safe + " Another schedule breaks the lock."
 	}
-	return fmt.Sprintf("No violation. The lock is safe in all %d schedules. %s %s %s", total,
-		l.Bounds, l.Proof, l.Next)
+	return fmt.Sprintf("This schedule is safe. %s All %d schedules are safe. %s %s", l.Proof,
+		total, l.Bounds, l.Next)
 }

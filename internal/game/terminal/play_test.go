@@ -31,7 +31,7 @@ func inputFor(l game.Level, schedule string) string {
 func TestEveryLevelReachesItsVerdict(t *testing.T) {
 	levels := readLevels(t)
 	for i, l := range levels {
-		schedule, want := l.Complete()[0], "No violation."
+		schedule, want := l.Complete()[0], "This schedule is safe."
 		if breaking := l.Breaking(""); len(breaking) > 0 {
 			schedule, want = breaking[0], "You broke it."
 		}
@@ -59,6 +59,20 @@ func TestHintAfterBreakingTheLock(t *testing.T) {
 	var out strings.Builder
 	playFrom(levels, 0, strings.NewReader(inputFor(levels[0], "Aa")+"h\n"), &out)
 	require.Contains(t, out.String(), "You have already broken it.")
+}
+
+func TestUndoAdviceLeadsToTheLastChance(t *testing.T) {
+	l := readLevels(t)[1]
+	require.Equal(t, "You cannot break it from here. Undo 1 move.", hint(l, "At"))
+	require.Equal(t, "You cannot break it from here. Undo 3 moves.", hint(l, "AtBA"))
+}
+
+func TestUnavailableMovesAndBadInputAreExplained(t *testing.T) {
+	var out strings.Builder
+	playFrom(readLevels(t), 4, strings.NewReader("7\n"), &out)
+	require.Contains(t, out.String(), "  -  A freezes (it has not started yet)\n")
+	require.Contains(t, out.String(), "  -  30 seconds pass (there is no key to expire)\n")
+	require.Contains(t, out.String(), `"7" is not one of the choices.`)
 }
 
 func TestTimelinesFit80ColumnsWithoutOverlap(t *testing.T) {
