@@ -38,8 +38,9 @@ func findChromium(t *testing.T) string {
 		"google-chrome", "chromium", "chromium-browser")
 }
 
-// startBrowser starts Chromium and closes it when the test ends.
-func startBrowser(t *testing.T) *browser {
+// startBrowser starts Chromium and closes it when the test ends. Every host name leads to the local
+// HTTPS server at address, so nothing reaches the network.
+func startBrowser(t *testing.T, address string) *browser {
 	t.Helper()
 	if runtime.GOOS == "windows" {
 		t.Skip("on Windows, Go cannot pass Chromium the pipes that control it")
@@ -52,6 +53,8 @@ func startBrowser(t *testing.T) *browser {
 		"--disable-background-networking", "--disable-component-update", "--disable-sync",
 		"--disable-gpu", "--disable-dev-shm-usage",
 		"--disable-ipc-flooding-protection", // allows more than 200 moves in ten seconds
+		"--host-resolver-rules=MAP * " + address, "--no-proxy-server",
+		"--ignore-certificate-errors",
 	}
 	if os.Geteuid() == 0 {
 		args = append(args, "--no-sandbox") // Chromium's sandbox refuses to run as root
@@ -76,6 +79,13 @@ func startBrowser(t *testing.T) *browser {
 		_ = out.Close()
 		removeProfile(dir)
 	})
+	b.openTab()
+	return b
+}
+
+// openTab opens a tab, which receives the commands that follow, and returns its ID.
+func (b *browser) openTab() string {
+	b.session = ""
 	var page struct{ TargetID, SessionID string }
 	b.decode(b.call("Target.createTarget", object{"url": "about:blank"}), &page)
 	attach := object{"targetId": page.TargetID, "flatten": true}
@@ -84,7 +94,20 @@ func startBrowser(t *testing.T) *browser {
 	for _, domain := range []string{"Page", "Runtime", "Network"} {
 		b.call(domain+".enable", nil)
 	}
-	return b
+	return page.TargetID
+}
+
+// inNewTab runs steps in a second tab, and then closes it.
+func (b *browser) inNewTab(steps func()) {
+	first := b.session
+	tab := b.openTab()
+	defer func() {
+		b.session = first
+		b.call("Target.closeTarget", object{"targetId": tab})
+		b.call("Page.bringToFront", nil)
+	}()
+	b.setScreen(desktopWidth, "light")
+	steps()
 }
 
 // removeProfile retries for five seconds, because Chromium's children may still write to dir.
@@ -198,6 +221,15 @@ func (b *browser) waitFor(condition string, args ...any) {
 	b.t.Fatalf("timed out waiting for "+condition, args...)
 }
 
+// text returns an element's text, or "" if it is missing or hidden.
+func (b *browser) text(selector string) string {
+	b.t.Helper()
+	var text string
+	b.eval(&text, "(e => e?.checkVisibility() ? e.textContent : '')(document.querySelector(%s))",
+		selector)
+	return text
+}
+
 // waitForText waits until an element has exactly this text.
 func (b *browser) waitForText(selector, text string) {
 	b.t.Helper()
@@ -212,6 +244,14 @@ func (b *browser) open(address string) {
 		page, _, _ := strings.Cut(url, "#")
 		b.waitFor("document.readyState === 'complete' && location.href.startsWith(%s)", page)
 	}
+}
+
+// reload reloads the page, and waits for the new document.
+func (b *browser) reload() {
+	b.t.Helper()
+	b.run("window.beforeReload = true")
+	b.call("Page.reload", nil)
+	b.waitFor("!window.beforeReload && document.readyState === 'complete'")
 }
 
 // setScreen sets the viewport width and colour scheme, and disables animations.
@@ -240,7 +280,7 @@ func (b *browser) click(selector string) {
 	}
 }
 
-var virtualKeyCodes = map[string]int{"Tab": 9, "Enter": 13, "ArrowRight": 39}
+var virtualKeyCodes = map[string]int{"Tab": 9, "Enter": 13, "ArrowLeft": 37, "ArrowRight": 39}
 
 // pressKey presses and releases a key.
 func (b *browser) pressKey(name string) {

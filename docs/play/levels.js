@@ -135,9 +135,9 @@ const levels = [
    "Bb": {"action": "crashes","rows": [37,56,19,20],"spans": {"B": 0},"final": true,"violation": 4,"why": "C finds the lock busy at 1h0m0s; B crashed and its key has no TTL."}
   },
   "refusals": [
-   {"action": "crashes","reason": "it has not started yet"},
+   {"action": "cannot crash","reason": "it has not started yet"},
    {"action": "is done","reason": "a client tries only once"},
-   {"action": "crashes","reason": "it has already finished"},
+   {"action": "cannot crash","reason": "it has already finished"},
    {"action": "found it busy","reason": "a client tries only once"}
   ]
  },
@@ -462,7 +462,7 @@ const levels = [
    "BtBAtA": {"action": "continues","command": "GET","delayed": true,"rows": [78,6,84,17,24,112,14,94,1,99,58,46,73,26,62,11],"spans": {"A": 2,"B": 2},"final": true}
   },
   "refusals": [
-   {"action": "30 seconds pass","reason": "there is no key to expire"},
+   {"action": "30 seconds pass","reason": "unavailable: no key to expire"},
    {"action": "is done","reason": "a client tries only once"},
    {"action": "found it busy","reason": "a client tries only once"}
   ]
@@ -606,7 +606,7 @@ const levels = [
    "BtBAtA": {"action": "continues","command": "release","delayed": true,"rows": [34,37,6,15,48,49,50,14,22,33,24],"spans": {"A": 1,"B": 1},"final": true}
   },
   "refusals": [
-   {"action": "30 seconds pass","reason": "there is no key to expire"},
+   {"action": "30 seconds pass","reason": "unavailable: no key to expire"},
    {"action": "is done","reason": "a client tries only once"},
    {"action": "found it busy","reason": "a client tries only once"}
   ]
@@ -722,7 +722,7 @@ const levels = [
    "BtBAtA": {"action": "releases","rows": [25,26,29,41,31,42,34,44,45],"spans": {"A": 1,"B": 1},"final": true}
   },
   "refusals": [
-   {"action": "30 seconds pass","reason": "there is no key to expire"},
+   {"action": "30 seconds pass","reason": "unavailable: no key to expire"},
    {"action": "is done","reason": "a client tries only once"},
    {"action": "found it busy","reason": "a client tries only once"}
   ]
@@ -1172,12 +1172,12 @@ const levels = [
    "BttbBAA": {"action": "releases","rows": [87,88,96,102,164,159,93,9,160,107,129],"spans": {"A": 1,"B": 1},"final": true}
   },
   "refusals": [
-   {"action": "freezes","reason": "it has not started yet"},
-   {"action": "30 seconds pass","reason": "there is no key to expire"},
+   {"action": "cannot freeze","reason": "it has not started yet"},
+   {"action": "30 seconds pass","reason": "unavailable: no key to expire"},
    {"action": "is done","reason": "a client tries only once"},
-   {"action": "freezes","reason": "it has already finished"},
-   {"action": "freezes","reason": "only once per schedule"},
-   {"action": "30 seconds pass","reason": "only 2 times per schedule"},
+   {"action": "cannot freeze","reason": "it has already finished"},
+   {"action": "cannot freeze","reason": "one pause per schedule"},
+   {"action": "30 seconds pass","reason": "unavailable: at most 2 waits"},
    {"action": "found it busy","reason": "a client tries only once"}
   ]
  },
@@ -1642,12 +1642,12 @@ const levels = [
    "BttbBAA": {"action": "releases","rows": [91,92,93,101,107,172,167,98,11,168,112,113,135],"spans": {"A": 1,"B": 1},"final": true}
   },
   "refusals": [
-   {"action": "freezes","reason": "it has not started yet"},
-   {"action": "30 seconds pass","reason": "there is no key to expire"},
+   {"action": "cannot freeze","reason": "it has not started yet"},
+   {"action": "30 seconds pass","reason": "unavailable: no key to expire"},
    {"action": "is done","reason": "a client tries only once"},
-   {"action": "freezes","reason": "it has already finished"},
-   {"action": "freezes","reason": "only once per schedule"},
-   {"action": "30 seconds pass","reason": "only 2 times per schedule"},
+   {"action": "cannot freeze","reason": "it has already finished"},
+   {"action": "cannot freeze","reason": "one pause per schedule"},
+   {"action": "30 seconds pass","reason": "unavailable: at most 2 waits"},
    {"action": "found it busy","reason": "a client tries only once"}
   ]
  }

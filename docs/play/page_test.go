@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,6 +35,8 @@ type player struct {
 	*browser
 	levels []game.Level
 	page   string // the file URL of index.html
+
+	servedFrom string // the address that the subtest loads the page from, if it is not a file
 }
 
 // The subtests share one browser, because it is slow to start. Their JavaScript reads the page's
@@ -40,22 +44,24 @@ type player struct {
 func TestPage(t *testing.T) {
 	levels, err := game.Read("levels.js")
 	require.NoError(t, err)
-	for _, name := range []string{"index.html", "play.css", "play.js"} {
-		_, err := os.Stat(name) // makes the test cache depend on the file
-		require.NoError(t, err)
-	}
+	_, err = os.ReadDir(".") // makes the test cache depend on the page's files
+	require.NoError(t, err)
 	path, err := filepath.Abs("index.html")
 	require.NoError(t, err)
-	p := &player{browser: startBrowser(t), levels: levels, page: fileURL(path)}
+	p := &player{browser: startBrowser(t, startHost(t)), levels: levels, page: fileURL(path)}
 	p.open(p.page)
 
 	p.testEveryState()
 	p.testPlay()
+	p.testFirstVisit()
+	p.testAddresses()
+	p.testProgress()
+	p.testLinks()
 	p.testWithoutJavaScript()
 }
 
 // subtest runs a test on a desktop screen, without saved progress. It fails on a script error, and
-// on a request to the network.
+// on a request for anything but the page's own files.
 func (p *player) subtest(name string, test func(t *testing.T)) {
 	parent := p.t
 	defer func() { p.t = parent }()
@@ -63,12 +69,13 @@ func (p *player) subtest(name string, test func(t *testing.T)) {
 		p.t = t
 		p.exceptions = nil
 		p.requestedURLs = nil
+		p.servedFrom = "file:"
 		p.setScreen(desktopWidth, "light")
 		p.run("localStorage.clear()")
 		test(t)
 		require.Empty(t, p.exceptions)
 		for _, url := range p.requestedURLs {
-			require.Regexp(t, "^(file|data):", url, "the page must need no network")
+			require.Regexp(t, "^(data:|"+regexp.QuoteMeta(p.servedFrom)+")", url)
 		}
 	})
 }
@@ -111,7 +118,7 @@ func (p *player) testPlay() {
 
 	p.subtest("rewind returns to the last breakable state", func(t *testing.T) {
 		p.visit("#2/AAABBB")
-		p.waitForText("#verdict h3", "No violation")
+		p.waitForText("#verdict h3", "This schedule is safe")
 		p.click("#verdict .main")
 		p.waitFor("schedule === 'AA'")
 	})
@@ -164,42 +171,56 @@ func (p *player) testPlay() {
 		p.waitForText("#goal", p.levels[3].Goal)
 	})
 
-	p.subtest("arrow keys step through schedules", func(*testing.T) {
+	p.subtest("arrow keys step through schedules after a win and after a click", func(*testing.T) {
+		all := p.levels[0].Complete()
 		p.visit("#1")
-		p.click("[data-move=A]")
-		p.click("[data-move=a]")
-		p.run("document.querySelector('#runs').focus()")
+		p.play("Aa")
 		p.pressKey("ArrowRight")
-		p.waitFor("schedule === allSchedules[allSchedules.indexOf('Aa') + 1]")
+		p.waitFor("schedule === %s", all[slices.Index(all, "Aa")+1])
+		p.click("#runs i:nth-child(3)")
+		p.waitFor("schedule === %s", all[2])
+		p.pressKey("ArrowLeft")
+		p.waitFor("schedule === %s", all[1])
 		p.waitFor("document.activeElement.id === 'runs'")
+		p.click("#again")
+		p.pressKey("ArrowLeft")
+		p.waitFor("schedule === %s", all[len(all)-1])
+	})
+
+	p.subtest("a phone shows the verdict and the red row of a win together", func(t *testing.T) {
+		p.setScreen(phoneWidth, "light")
+		p.call("Emulation.setDeviceMetricsOverride", // as with the browser's toolbars
+			object{"width": phoneWidth, "height": 640, "deviceScaleFactor": 1, "mobile": true})
+		for i, l := range p.levels {
+			breaking := l.Breaking("")
+			if len(breaking) == 0 {
+				continue
+			}
+			for _, schedule := range []string{breaking[0], breaking[len(breaking)-1]} {
+				last := len(schedule) - 1
+				p.run("location.hash = %s", fmt.Sprintf("#%d/%s", i+1, schedule[:last]))
+				p.waitFor("schedule === %s", schedule[:last])
+				p.play(schedule[last:])
+				require.True(t, p.isOnScreen("#verdict h3"), "%d/%s", i+1, schedule)
+				require.True(t, p.isOnScreen("#rows .violation"), "%d/%s", i+1, schedule)
+			}
+		}
+		var width float64
+		p.eval(&width, "document.querySelector('#runs i').getBoundingClientRect().width")
+		require.GreaterOrEqual(t, width, 24.0, "WCAG's minimum size of a target")
 	})
 
 	p.subtest("a delayed command is shown in flight", func(*testing.T) {
 		p.visit("#2/AA")
-		p.waitForText(".in-flight .A", "DEL in flight")
+		p.waitForText("#rows .pending .A", "DEL in flight")
+		p.visit("#1/A") // a crash can still stop this command
+		p.waitForText("#rows .pending .A", "PEXPIRE not sent yet")
 	})
 
 	p.subtest("a phone shows the buttons and the code together", func(*testing.T) {
 		p.setScreen(phoneWidth, "light")
 		p.visit("#2/AAtB")
 		p.waitFor("$('code').getBoundingClientRect().bottom <= innerHeight")
-	})
-
-	// Back undoes a move, a reload keeps the state, and the URL does not reveal the moves.
-	p.subtest("history", func(t *testing.T) {
-		p.visit("#2")
-		p.click("[data-move=A]")
-		p.click("[data-move=t]")
-		p.waitFor("schedule === 'At' && location.hash === '#2'")
-		p.run("history.back()")
-		p.waitFor("schedule === 'A'")
-		p.call("Page.reload", nil)
-		p.waitFor("document.readyState === 'complete' && " +
-			"schedule === 'A' && levelNumber === 2")
-		p.click("#levels [aria-current]") // restarts the level
-		p.waitFor("schedule === ''")
-		p.visit("#9/nonsense")
-		p.waitFor("schedule === '' && levelNumber === 1")
 	})
 
 	p.subtest("a schedule can be shared as a link or a command", func(*testing.T) {
@@ -217,6 +238,29 @@ func (p *player) testPlay() {
 	})
 }
 
+func (p *player) testFirstVisit() {
+	p.subtest("the first screen explains its terms and its unavailable moves", func(t *testing.T) {
+		p.setScreen(phoneWidth, "light")
+		p.visit("")
+		require.Contains(t, p.text("header"), "critical section")
+		require.Contains(t, p.text("header"), "choose what happens next")
+		require.Contains(t, p.text("#intro"), "a third client, C")
+		require.Contains(t, p.text(moveButton('a')), "it has not started yet")
+		require.True(t, p.isOnScreen("#moves"))
+	})
+}
+
+// isOnScreen reports whether an element's top and bottom can be seen without scrolling.
+func (p *player) isOnScreen(selector string) bool {
+	p.t.Helper()
+	var seen bool
+	p.eval(&seen, `(e => {
+		const {left, top, bottom} = e.getBoundingClientRect();
+		return [top + 2, bottom - 2].every(y => e.contains(document.elementFromPoint(left + 9, y)));
+	})(document.querySelector(%s))`, selector)
+	return seen
+}
+
 func (p *player) testWithoutJavaScript() {
 	p.subtest("without JavaScript there is a picture", func(t *testing.T) {
 		p.setScreen(phoneWidth, "dark")
@@ -224,6 +268,7 @@ func (p *player) testWithoutJavaScript() {
 		p.visit("")
 		p.waitFor("document.querySelector('#picture').checkVisibility()")
 		p.waitFor("document.querySelector('#picture').textContent.includes('DEL → 1')")
+		p.waitFor("document.links.length === 0") // only the script knows where the course is
 		p.checkLegibility()
 	})
 }
@@ -250,7 +295,7 @@ func (p *player) playAll(press func(selector string)) {
 		if len(breaking) > 0 {
 			p.waitForText("#verdict h3", "You broke it")
 		} else {
-			p.waitForText("#verdict h3", "No violation")
+			p.waitForText("#verdict h3", "This schedule is safe")
 			p.checkLegibility()
 			press("#verdict .main")
 			p.waitForText("#verdict h3", "Safe in every schedule")

@@ -1,7 +1,6 @@
 "use strict";
 // Displays the states recorded in levels.js. Package internal/game documents their format.
 
-const STORAGE_KEY = "break-this-lock";
 const COLUMNS = ["", "A", "B", "C", "Redis"]; // the first column is the time
 const WAIT_MOVE = "t";
 // What a screen reader says for a cell that is only a symbol. The key is the cell's text after
@@ -17,36 +16,14 @@ const NEW_LEVEL_FRAME_HEIGHT = 240;
 const REVEAL_STEPS = 40;
 const REVEAL_STEP_MS = 40;
 
-// Game state
+// Game state. Only readAddress sets the level and the schedule.
 
 let levelNumber; // counted from 1
 let level;
 let allSchedules; // the level's complete schedules
-let schedule = ""; // the moves so far, such as "AAtBA"
+let schedule; // the moves so far, such as "AAtBA"
+let addressProblem; // what is wrong with the address, or ""
 let hint = Hint.NONE;
-let showProof = false; // show the verdict even though moves are left
-
-// Saved in localStorage. Both fields are indexed by level number.
-const progress = {
-  ends: {}, // the complete schedules that the player has played
-  all: {}, // whether the player has checked all schedules
-};
-
-function loadProgress() {
-  try {
-    Object.assign(progress, JSON.parse(localStorage.getItem(STORAGE_KEY)));
-  } catch {
-    // Storage is disabled or corrupt: start afresh.
-  }
-}
-
-function saveProgress() {
-  try {
-    localStorage.setItem(STORAGE_KEY, JSON.stringify(progress));
-  } catch {
-    // Storage is disabled or full: progress lasts until the page closes.
-  }
-}
 
 // Queries on the current level and schedule
 
@@ -54,11 +31,12 @@ const currentState = () => level.states[schedule];
 const stateAfter = move => level.states[schedule + move]; // undefined if the move is illegal
 const isBroken = moves => level.states[moves].violation > 0;
 const isBreakable = () => allSchedules.some(isBroken);
-const isInFlight = client => stateAfter(client)?.delayed;
+const isPending = client => stateAfter(client)?.delayed;
 const lastMover = () => schedule.match(/[ab]$/i)?.[0].toUpperCase(); // undefined after a wait
 const otherClient = client => (client === "A" ? "B" : "A");
 const cellsOf = client =>
   currentState().rows.map(row => level.rows[row][COLUMNS.indexOf(client)]);
+const wasRejected = client => cellsOf(client).some(cell => cell.includes("rejected"));
 
 // Returns the schedules that start with prefix and break the lock, shortest first.
 function breakingSchedules(prefix) {
@@ -67,53 +45,54 @@ function breakingSchedules(prefix) {
     .sort((a, b) => a.length - b.length);
 }
 
-function isSolved(number) {
-  const finished = progress.ends[number] || [];
-  return (
-    progress.all[number] || finished.some(moves => levels[number - 1].states[moves]?.violation)
-  );
-}
-
 const isDeadEnd = () => isBreakable() && breakingSchedules(schedule).length === 0;
 
 // Navigation
 
-// Restores the state from the history entry, or from a fragment such as "#2" or "#2/AAtBA".
-function loadLocation() {
-  const previous = levelNumber;
-  const [requested, shared] = location.hash.slice(1).split("/");
-  levelNumber = levels[requested - 1] ? Number(requested) : 1;
-  level = levels[levelNumber - 1];
+function readAddress() {
+  const { number, moves, problem } = parseFragment(location.hash);
+  hint = number === levelNumber ? Math.min(hint, Hint.TEXT) : Hint.NONE;
+  levelNumber = number;
+  level = levels[number - 1];
   allSchedules = Object.keys(level.states).filter(moves => level.states[moves].final);
-  const candidates = [history.state?.schedule, shared, ""];
-  schedule = candidates.find(moves => Object.hasOwn(level.states, moves));
-  hint = previous === levelNumber ? Math.min(hint, Hint.TEXT) : Hint.NONE;
-  showProof = false;
+  schedule = moves;
+  addressProblem = problem;
   hintAtDeadEnd();
-  draw();
-  if (previous && previous !== levelNumber) {
-    $("goal").focus();
-    revealLastRow(NEW_LEVEL_FRAME_HEIGHT);
-  }
 }
 
-// Moves to a schedule and adds a history entry, so that the browser's Back button undoes it.
+// Handles a link, an edited address, and the browser's Back and Forward buttons.
+function followAddress() {
+  const previous = levelNumber;
+  readAddress();
+  draw();
+  if (levelNumber !== previous) {
+    $("goal").focus();
+    revealTimeline(NEW_LEVEL_FRAME_HEIGHT);
+  }
+  if (addressProblem) $("notice").scrollIntoView();
+}
+
+// Moves to a schedule of this level. The browser's Back button returns to the previous one.
 function goTo(target) {
   const previousRows = currentState().rows;
-  history.pushState({ schedule: target }, "", "#" + levelNumber);
-  schedule = target;
-  hint = Math.min(hint, Hint.TEXT);
-  showProof = false;
-  if (currentState().final) {
-    const played = new Set(progress.ends[levelNumber]);
-    played.add(schedule);
-    progress.ends[levelNumber] = [...played];
-    saveProgress();
-  }
-  hintAtDeadEnd();
+  history.pushState(null, "", fragmentFor(levelNumber, target));
+  readAddress();
   draw(previousRows);
-  if (currentState().final) $("verdict").focus({ preventScroll: true });
-  revealLastRow();
+  revealTimeline();
+}
+
+// Makes a move. Only a schedule that the player completes in this way counts as played.
+function play(move) {
+  const final = stateAfter(move).final;
+  if (final) savePlayed(levelNumber, schedule + move);
+  goTo(schedule + move);
+  if (final) $("verdict").focus({ preventScroll: true });
+}
+
+// Shows a complete schedule.
+function replay(moves) {
+  goTo(moves);
+  $("runs").focus({ preventScroll: true });
 }
 
 // Turns hints on when a client has finished and the level can no longer be won.
@@ -130,26 +109,21 @@ function rewind() {
   $("moves").querySelector("[aria-disabled=false]").focus({ preventScroll: true });
 }
 
-// During play the timeline scrolls inside its frame, so that the buttons stay in place. The page
-// scrolls only if the frame would get less than minHeight, and never past the controls.
-function revealLastRow(minHeight = Math.min(MIN_FRAME_HEIGHT, $("timeline-frame").scrollHeight)) {
+// Shows the timeline's last row, or its violation. The timeline scrolls inside its frame, so that
+// the buttons stay in place. The page scrolls only if the frame would get less than minHeight, and
+// never past the buttons or the verdict.
+function revealTimeline(minHeight = currentState().final ? Infinity : MIN_FRAME_HEIGHT) {
   const margin = 8;
   const frame = $("timeline-frame");
-  const final = currentState().final;
   const available = innerHeight - margin - frame.getBoundingClientRect().top;
-  const needed = final ? frame.scrollHeight : minHeight;
-  if (!final) frame.style.maxHeight = Math.max(available, needed) + "px";
-  frame.scrollTop = frame.scrollHeight;
-  const maxScroll = $(final ? "verdict" : "moves").getBoundingClientRect().top - margin;
-  scrollBy(0, Math.max(0, Math.min(maxScroll, needed - available)));
-}
-
-// Links to a repository path: on GitHub when served by GitHub Pages, otherwise on disk.
-function repositoryURL(path) {
-  const owner = location.hostname.match(/^(.+)\.github\.io$/)?.[1];
-  if (!owner) return "../../" + path;
-  const repository = location.pathname.split("/")[1];
-  return `https://github.com/${owner}/${repository}/tree/HEAD/${path}`;
+  const missing = Math.max(0, Math.min(minHeight, frame.offsetHeight) - available);
+  const controls = $(currentState().final ? "verdict" : "moves");
+  const scroll = Math.min(missing, controls.getBoundingClientRect().top - margin);
+  frame.style.maxHeight = Math.max(available + scroll, MIN_FRAME_HEIGHT) + "px";
+  const violation = frame.querySelector(".violation");
+  const headerHeight = frame.querySelector("thead").offsetHeight;
+  frame.scrollTop = violation ? violation.offsetTop - headerHeight : frame.scrollHeight;
+  scrollBy(0, scroll);
 }
 
 // DOM helpers
@@ -167,12 +141,19 @@ const paragraph = content => element("p", "", content);
 const mainLink = (text, href) => Object.assign(element("a", "button main", text), { href });
 const mainButton = (text, onclick) => Object.assign(element("button", "main", text), { onclick });
 
+// Links to a path in the course. Without a URL, the link is plain text.
+function linkToCourse(link, path) {
+  const url = courseURL(path);
+  if (url) link.href = url;
+}
+
 // Unlike the disabled attribute, aria-disabled keeps the keyboard focus.
 const setEnabled = (button, enabled) => button.setAttribute("aria-disabled", !enabled);
 
 // Rendering
 
 function draw(previousRows = currentState().rows) {
+  $("notice").textContent = addressProblem;
   drawLevels();
   drawMoves();
   drawVerdict();
@@ -187,7 +168,7 @@ function drawLevels() {
     const status = isSolved(number) ? "done" : "";
     const link = element("a", status, element("b", "", number), element("span", "", title));
     link.append(element("i", "sr-only", status));
-    link.href = "#" + number;
+    link.href = fragmentFor(number);
     if (number === levelNumber) link.setAttribute("aria-current", "page");
     return element("li", "", link);
   });
@@ -198,26 +179,18 @@ function drawLevels() {
   $("intro").textContent = level.intro;
 }
 
-// Returns a move's label, or undefined if the level never offers the move.
-function moveLabel(move) {
-  if (stateAfter(move)) return stateAfter(move).action;
-  if (move === "A" || move === "B") {
-    return cellsOf(move).some(text => text.includes("busy")) ? "found it busy" : "is done";
-  }
-  const example = Object.keys(level.states).find(moves => moves.endsWith(move));
-  return level.states[example]?.action;
-}
-
 function drawMoves() {
   const [solution] = breakingSchedules(schedule);
   $("moves").hidden = currentState().final;
   for (const button of $("moves").children) {
     const move = button.dataset.move;
-    const label = moveLabel(move);
-    button.hidden = !label;
-    button.textContent = label;
+    const refusal = level.refusals[currentState().refused?.[move]];
+    const { action, command, reason } = stateAfter(move) ?? refusal ?? {};
+    button.hidden = !action; // the level does not have this move
+    button.textContent = action;
     if (move !== WAIT_MOVE) button.prepend(element("b", "", move.toUpperCase()), " ");
-    if (stateAfter(move)?.command) button.append(element("code", "", stateAfter(move).command));
+    if (command) button.append(" ", element("code", "", command));
+    if (reason) button.append(" ", element("small", "", reason));
     button.classList.toggle("hinted", hint === Hint.MOVE && solution?.[schedule.length] === move);
     setEnabled(button, stateAfter(move));
   }
@@ -227,7 +200,7 @@ function drawMoves() {
 // Draws the undo, restart, hint and rewind buttons. solution is the shortest schedule that breaks
 // the lock from here, if there is one.
 function drawTools(solution) {
-  const playing = !currentState().final && !showProof;
+  const playing = !currentState().final && !isProven(levelNumber);
   const hinting = playing && hint !== Hint.NONE;
   setEnabled($("undo"), schedule);
   setEnabled($("again"), schedule);
@@ -235,7 +208,7 @@ function drawTools(solution) {
   $("hint").textContent = hinting && solution ? "Show me" : "Hint";
   $("hint").hidden = !playing;
   $("all").textContent = `Check all ${allSchedules.length} schedules`;
-  $("all").hidden = !playing || isSolved(levelNumber) || isBreakable();
+  $("all").hidden = !playing || isBreakable();
   $("back").hidden = !hinting || !isDeadEnd();
   $("tip").textContent = hinting ? hintText(solution) : "";
 }
@@ -245,11 +218,7 @@ function hintText(solution) {
     const left = solution.length - schedule.length;
     return `You can break it in ${left} ${left === 1 ? "move" : "moves"}. ${level.hint}`;
   }
-  if (!isBreakable()) {
-    return progress.all[levelNumber]
-      ? "No schedule breaks it."
-      : "It may be impossible. Check all schedules.";
-  }
+  if (!isBreakable()) return "It may be impossible. Check all schedules.";
   const client = lastMover();
   const otherToken = `GET → ${otherClient(client)}'s token`;
   const sawOtherToken = client && cellsOf(client).some(cell => cell.includes(otherToken));
@@ -257,34 +226,39 @@ function hintText(solution) {
   return reason + "You cannot break it from here.";
 }
 
+// Returns "" after the last level, if the course's address is unknown.
 function nextLevelLink() {
-  const next = levels[levelNumber]; // levelNumber counts from 1
-  if (!next) return mainLink("Read the course", repositoryURL("README.md"));
-  return mainLink(`Level ${levelNumber + 1}: ${next.title}`, "#" + (levelNumber + 1));
+  const number = levelNumber + 1;
+  const next = levels[number - 1];
+  if (next) return mainLink(`Level ${number}: ${next.title}`, fragmentFor(number));
+  const course = courseURL("README.md");
+  return course ? mainLink("Read the course", course) : "";
 }
 
 // Returns the title, the paragraphs and the main button of the verdict box.
 function verdict() {
   const total = allSchedules.length;
   if (isBroken(schedule)) {
-    const played = progress.ends[levelNumber]?.includes(schedule); // false for a shared link
+    const played = playedSchedules(levelNumber).includes(schedule);
     return {
       title: played ? "You broke it" : "This schedule breaks it",
       texts: [
         level.broken.replaceAll("{1}", lastMover()).replaceAll("{2}", otherClient(lastMover())),
-        `${breakingSchedules("").length} of the ${total} schedules end like this. ${level.next}`,
+        `${breakingSchedules("").length} of the ${total} schedules break the lock. ${level.next}`,
       ],
-      action: played ? nextLevelLink() : mainLink("Try it yourself", "#" + levelNumber),
+      action: isSolved(levelNumber)
+        ? nextLevelLink()
+        : mainLink("Try it yourself", fragmentFor(levelNumber)),
     };
   }
   if (isBreakable()) {
     return {
-      title: "No violation",
-      texts: ["This schedule is safe, but another one breaks the lock."],
+      title: "This schedule is safe",
+      texts: [`${level.safe} Another schedule breaks the lock.`],
       action: mainButton("Rewind to the last chance", rewind),
     };
   }
-  if (progress.all[levelNumber]) {
+  if (isProven(levelNumber)) {
     return {
       title: "Safe in every schedule",
       texts: [level.proof, `All ${total} schedules are safe. ${level.bounds}`, level.next],
@@ -292,32 +266,37 @@ function verdict() {
     };
   }
   return {
-    title: "No violation",
-    texts: [`Was that luck? There are ${total} possible schedules.`],
+    title: "This schedule is safe",
+    texts: [`${level.safe} Was that luck? There are ${total} possible schedules.`],
     action: mainButton(`Check all ${total} schedules`, checkAll),
   };
 }
 
 function sharePanel() {
   const page = location.href.split("#")[0];
-  const id = `${levelNumber}/${schedule}`;
-  return element(
-    "details",
-    "",
-    element("summary", "", "Share"),
-    paragraph("This level:"),
-    element("code", "", `${page}#${levelNumber}`),
-    paragraph("This schedule:"),
-    element("code", "", `${page}#${id}`),
-    paragraph("Run it against the real lock:"),
-    element("code", "", `go test -v ./internal/game/levelgen -run TestWay -way=${id}`),
-  );
+  const entry = (label, text) => [paragraph(label), element("code", "", text)];
+  const panel = element("details", "", element("summary", "", "Share"));
+  panel.append(...entry("This level:", page + fragmentFor(levelNumber)));
+  if (schedule) {
+    panel.append(
+      ...entry("This schedule:", page + fragmentFor(levelNumber, schedule)),
+      ...entry(
+        "Run it against the real lock, in the course's folder:",
+        `go test -v ./internal/game/levelgen -run TestWay -way=${levelNumber}/${schedule}`,
+      ),
+    );
+  }
+  return panel;
 }
 
 function drawVerdict() {
   const box = $("verdict");
-  box.hidden = !currentState().final && !showProof;
+  const final = currentState().final;
+  $("game").classList.toggle("final", Boolean(final));
+  box.hidden = !final && !isProven(levelNumber);
   if (box.hidden) return;
+  // While moves are left, a proof must not come between the buttons and the timeline.
+  $(final ? "moves" : "timeline-key").after(box);
   const { title, texts, action } = verdict();
   box.className = isBroken(schedule) ? "bad" : "";
   box.replaceChildren(
@@ -366,10 +345,10 @@ function drawTimeline(previousRows) {
     return node;
   });
   if (!schedule) rows.push(timelineRow(["0s", "", "", "", "free"]));
-  const inFlight = ["A", "B"].map(client =>
-    isInFlight(client) ? stateAfter(client).command + " in flight" : "",
+  const pending = ["A", "B"].map(client =>
+    isPending(client) ? `${stateAfter(client).command} ${level.pending}` : "",
   );
-  if (inFlight.some(Boolean)) rows.push(timelineRow(["", ...inFlight, "", ""], "in-flight"));
+  if (pending.some(Boolean)) rows.push(timelineRow(["", ...pending, "", ""], "pending"));
   $("rows").replaceChildren(...rows);
   $("timeline-frame").style.maxHeight = "";
   $("timeline").classList.toggle("has-c", cellsOf("C").some(Boolean));
@@ -387,18 +366,25 @@ function codeLine(text, index) {
   const leadingTabs = text.match(/^\t*/)[0].length;
   line.style.setProperty("--tabs", leadingTabs + 1); // indents wrapped lines
   if (clients.includes(lastMover())) line.classList.add(isBroken(schedule) ? "violation" : "last");
-  line.classList.toggle("pending", clients.some(isInFlight));
-  line.classList.toggle(
-    "rejected",
-    clients.flatMap(cellsOf).some(cell => cell.includes("rejected")),
-  );
+  line.classList.toggle("pending", clients.some(isPending));
+  line.classList.toggle("rejected", clients.some(wasRejected));
   line.hidden = /^\s*\/\//.test(text) && !isSolved(levelNumber); // comments give the bug away
   return line;
 }
 
+// Says what each client's letter in the code means.
+function codeKey() {
+  const meaning = client => {
+    if (wasRejected(client)) return `${client}'s write was rejected here.`;
+    return isPending(client) ? `${client} is waiting here.` : `${client} got this far.`;
+  };
+  return Object.keys(currentState().spans ?? {}).map(meaning).join(" ");
+}
+
 function drawCode() {
   $("source").textContent = level.folder;
-  $("source").href = repositoryURL(level.folder);
+  linkToCourse($("source"), level.folder);
+  $("code-key").textContent = codeKey();
   const code = $("code");
   code.replaceChildren(...level.code.map(codeLine));
   const byPriority = [".violation", ".rejected", ".pending", ".last", ".A, .B", "div"];
@@ -410,7 +396,7 @@ function scheduleMarker(moves, revealed) {
   if (!revealed) return element("i", moves.startsWith(schedule) ? "" : "unreachable");
   const marker = isBroken(moves) ? element("i", "broken", "✗") : element("i", "safe");
   marker.classList.toggle("selected", moves === schedule);
-  marker.onclick = () => goTo(moves);
+  marker.onclick = () => replay(moves);
   return marker;
 }
 
@@ -427,7 +413,7 @@ function schedulesTitle(allRevealed) {
 
 // Reveals the outcome of the first revealCount schedules, and of those that the player finished.
 function drawSchedules(revealCount = isSolved(levelNumber) ? allSchedules.length : 0) {
-  const played = new Set(progress.ends[levelNumber]);
+  const played = new Set(playedSchedules(levelNumber));
   played.add(schedule);
   const allRevealed = revealCount === allSchedules.length;
   const position = allSchedules.indexOf(schedule) + 1;
@@ -444,9 +430,7 @@ function drawSchedules(revealCount = isSolved(levelNumber) ? allSchedules.length
     ariaValueText: position ? `schedule ${position} ${outcome}` : "none",
   });
   $("runs-title").textContent = schedulesTitle(allRevealed);
-  $("legend").textContent = allRevealed
-    ? "Click a schedule to replay it, or use the arrow keys."
-    : "Each circle is a schedule: one possible order of events.";
+  $("replay-help").hidden = !allRevealed;
 }
 
 // Event handlers
@@ -457,7 +441,7 @@ function checkAll({ currentTarget: button }) {
   const total = allSchedules.length;
   let revealed = matchMedia("(prefers-reduced-motion: reduce)").matches ? total : 0;
   const step = () => {
-    if (startedIn !== levelNumber || progress.all[levelNumber]) return; // left, or clicked twice
+    if (startedIn !== levelNumber || isProven(levelNumber)) return; // left, or clicked twice
     if (revealed < total) {
       revealed = Math.min(total, revealed + Math.ceil(total / REVEAL_STEPS));
       drawSchedules(revealed);
@@ -465,9 +449,7 @@ function checkAll({ currentTarget: button }) {
       setTimeout(step, REVEAL_STEP_MS);
       return;
     }
-    progress.all[levelNumber] = true;
-    saveProgress();
-    showProof = true;
+    saveProven(levelNumber);
     draw();
     $("verdict").focus();
   };
@@ -476,7 +458,7 @@ function checkAll({ currentTarget: button }) {
 
 for (const button of $("moves").children) {
   button.onclick = () => {
-    if (stateAfter(button.dataset.move)) goTo(schedule + button.dataset.move);
+    if (stateAfter(button.dataset.move)) play(button.dataset.move);
   };
 }
 $("undo").onclick = () => {
@@ -491,23 +473,25 @@ $("hint").onclick = () => {
 };
 $("all").onclick = checkAll;
 $("back").onclick = rewind;
-$("runs").onkeydown = event => {
+addEventListener("keydown", event => {
   const direction = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
-  if (!direction || !isSolved(levelNumber)) return;
-  const target = allSchedules[allSchedules.indexOf(schedule) + direction];
-  if (!target) return;
+  const isShortcut = event.altKey || event.ctrlKey || event.metaKey || event.shiftKey;
+  if (!direction || isShortcut || !isSolved(levelNumber)) return;
   event.preventDefault(); // do not scroll
-  goTo(target);
-  $("runs").focus({ preventScroll: true });
-};
-addEventListener("popstate", loadLocation);
-// A link to the current fragment does not navigate, but it should restart the level.
-addEventListener("click", event => {
-  const href = event.target.closest("a")?.getAttribute("href");
-  if (href === location.hash) goTo(href.split("/")[1] || "");
+  const position = allSchedules.indexOf(schedule);
+  const first = allSchedules.at(direction > 0 ? 0 : -1);
+  const target = position < 0 ? first : allSchedules[position + direction];
+  if (target) replay(target);
+});
+addEventListener("popstate", followAddress);
+// Another tab has saved progress.
+addEventListener("storage", () => {
+  loadProgress();
+  draw();
 });
 
-$("course").href = repositoryURL("README.md");
+linkToCourse($("course"), "README.md");
 $("game").hidden = false;
 loadProgress();
-loadLocation();
+readAddress();
+draw();

@@ -8,6 +8,10 @@
   const reached = [];
   let at = ""; // the schedule that the page should show
 
+  // Layout would take most of the time, and other tests cover it.
+  document.body.style.display = "none";
+  const isShown = node => !node.closest("[hidden]");
+
   let scriptError = "";
   addEventListener("error", event => (scriptError = event.message));
 
@@ -18,13 +22,13 @@
 
   function press(selector) {
     const button = find(selector);
-    expect(`${selector} is usable`, button.checkVisibility() && button.ariaDisabled, "false");
+    expect(`${selector} is usable`, isShown(button) && button.ariaDisabled, "false");
     button.click();
     expect("script error", scriptError, "");
   }
 
   function checkTimeline() {
-    const shown = findAll("#rows tr:not(.in-flight)");
+    const shown = findAll("#rows tr:not(.pending)");
     const texts = shown.map(row =>
       [...row.cells].map(cell => {
         const bar = cell.matches(".holding") ? "┃ " : "";
@@ -35,6 +39,15 @@
     expect("timeline", texts, at ? recorded : [["0s", "", "", "", "free"]]);
     const redRow = shown.findIndex(row => row.matches(".violation")) + 1;
     expect("red row", redRow, states[at].violation ?? 0);
+  }
+
+  function checkMoves() {
+    for (const button of findAll("#moves button").filter(isShown)) {
+      const move = button.dataset.move;
+      const illegal = !states[at + move];
+      expect(`${move} is disabled`, button.ariaDisabled, String(illegal));
+      expect(`${move} gives a reason`, Boolean(button.querySelector("small")?.textContent), illegal);
+    }
   }
 
   function checkCode() {
@@ -65,6 +78,8 @@
   }
 
   function check() {
+    expect("address", location.hash, at ? `#${number}/${at}` : `#${number}`);
+    checkMoves();
     checkTimeline();
     checkCode();
     checkHint();

@@ -23,6 +23,9 @@ const (
 
 const waitAction = "30 seconds pass"
 
+// refusedFaults labels a fault that is unavailable.
+var refusedFaults = map[string]string{sim.Crashes: "cannot crash", sim.Freezes: "cannot freeze"}
+
 // scheduler applies a player's moves to two simulated clients.
 type scheduler struct {
 	LevelSpec
@@ -81,7 +84,7 @@ func (s *scheduler) moves() (legal []string, refused map[string]game.Refusal) {
 		}
 		offer(game.StepMove(c.Name()), status, stepObstacle(state))
 		if s.fault != "" {
-			offer(game.FaultMove(c.Name()), s.fault, s.faultObstacle(state))
+			offer(game.FaultMove(c.Name()), refusedFaults[s.fault], s.faultObstacle(state))
 		}
 	}
 	if s.maxWaits > 0 {
@@ -104,8 +107,8 @@ func stepObstacle(state clientState) string {
 // faultObstacle returns why a client cannot crash or freeze, or "" if it can.
 func (s *scheduler) faultObstacle(state clientState) string {
 	switch {
-	case s.faultUsed:
-		return "only once per schedule"
+	case s.faultUsed: // by a freeze, because a crash completes the schedule
+		return "one pause per schedule"
 	case !state.started:
 		return "it has not started yet"
 	case state.done:
@@ -118,9 +121,9 @@ func (s *scheduler) faultObstacle(state clientState) string {
 func (s *scheduler) waitObstacle() string {
 	switch {
 	case s.waits == s.maxWaits:
-		return fmt.Sprintf("only %d times per schedule", s.maxWaits)
+		return fmt.Sprintf("unavailable: at most %d waits", s.maxWaits)
 	case s.Redis.TTL("lock:"+s.Key) <= 0:
-		return "there is no key to expire"
+		return "unavailable: no key to expire"
 	}
 	return ""
 }

@@ -70,8 +70,8 @@ func TestUndoAdviceLeadsToTheLastChance(t *testing.T) {
 func TestUnavailableMovesAndBadInputAreExplained(t *testing.T) {
 	var out strings.Builder
 	playFrom(readLevels(t), 4, strings.NewReader("7\n"), &out)
-	require.Contains(t, out.String(), "  -  A freezes (it has not started yet)\n")
-	require.Contains(t, out.String(), "  -  30 seconds pass (there is no key to expire)\n")
+	require.Contains(t, out.String(), "  -  A cannot freeze (it has not started yet)\n")
+	require.Contains(t, out.String(), "  -  30 seconds pass (unavailable: no key to expire)\n")
 	require.Contains(t, out.String(), `"7" is not one of the choices.`)
 }
 
