@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -155,7 +156,10 @@ func updateCopies(t *testing.T, commit string, newFiles ...string) {
 			after := inspectCopy(t, dest)
 			assert.NotEqual(t, before.header, after.header, "the copy was not updated")
 			assert.Equal(t, before.packageName, after.packageName)
-			want := append(before.files, newFiles...)
+			want := slices.Concat(before.files, newFiles, []string{"client.go", "monitor/cluster.go"})
+			if lock == "fair" {
+				want = append(want, "exit.go")
+			}
 			lacksSplitVote := commit == beforeProduction || commit == withLease
 			if lacksSplitVote && (lock == "06" || lock == "07") {
 				want = append(want, "splitvote.go")
