@@ -38,6 +38,9 @@ const withCopy = "77657d3"
 // release that no longer finds its token.
 const corrected = "^(TestUnlockSurvivesLostReply|TestReentryReleaseIsIdempotent)$"
 
+// smallFences matches beforeProduction's tests that expect lock 07's fences to start at 1.
+const smallFences = "^TestFence|^TestTryLockSurvivesLostReply$"
+
 // The released tests are external tests that import example.com/redislock/NN-chapter. In the
 // workspace that is the current code, so they run against it as they are, beside their testdata.
 func TestReleasedTestsPass(t *testing.T) {
@@ -72,7 +75,11 @@ func TestReleasedTestsPass(t *testing.T) {
 func goTest(t *testing.T, work workspace, commit, dir string, files ...string) {
 	args := []string{"test", "-vet=off", "-count=1"}
 	if commit == beforeProduction {
-		args = append(args, "-skip", corrected)
+		skip := corrected
+		if dir == "07-failover-demo" {
+			skip += "|" + smallFences
+		}
+		args = append(args, "-skip", skip)
 	}
 	run(t, filepath.Join(work.released, commit, dir), work.env, "go", append(args, files...)...)
 }
