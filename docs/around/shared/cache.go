@@ -25,14 +25,12 @@ func Cached(
 		if err != nil {
 			return "", err
 		}
-		if err := rdb.Set(ctx, key, value, ttl).Err(); err != nil {
-			return value, err
-		}
+		err = rdb.Set(ctx, key, value, ttl).Err() // Even after an error, it may be stored.
 		// If the lock was lost, Invalidate has not waited for this fill, so the value may be stale.
 		if watchdog.FromContext(ctx).Extend(ctx, lockTTL) != nil {
 			return value, rdb.Del(context.WithoutCancel(ctx), key).Err()
 		}
-		return value, nil
+		return value, err
 	}
 	return loadOrCompute(ctx, locker, key, loader(rdb, key), fillAndStore)
 }

@@ -116,10 +116,12 @@ func TestInvalidateDuringAFill(t *testing.T) {
 		name      string
 		writerCtx context.Context
 		loseLock  bool
+		loseReply bool // to the fill's SET
 	}{
 		{name: "no fault", writerCtx: ctx},
 		{name: "the writer's request is cancelled", writerCtx: cancelled},
 		{name: "the fill loses its lock", writerCtx: ctx, loseLock: true},
+		{name: "it also loses a reply", writerCtx: ctx, loseLock: true, loseReply: true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -140,6 +142,9 @@ func TestInvalidateDuringAFill(t *testing.T) {
 				w.AdvanceTo(time.Second)
 				if tt.loseLock {
 					node.Delete("lock:" + priceKey)
+				}
+				if tt.loseReply {
+					a.LoseReply(resp.Named("SET"), 4) // every attempt of go-redis
 				}
 
 				price.Store(80)

@@ -22,16 +22,16 @@ type Tokens struct {
 // as by a logout or a new login. Call AccessToken again to use the current login, if there is one.
 var ErrLoginChanged = errors.New("the login changed during the refresh")
 
-// refreshTimeout replaces the caller's deadline once the refresh token is being spent.
-const refreshTimeout = time.Minute
+// These replace the caller's deadline once the refresh token is being spent.
+const refreshTimeout, storeTimeout = time.Minute, 30 * time.Second
 
 // AccessToken returns the account's access token, calling refresh if it has expired. Once refresh
 // has started, it gets refreshTimeout, whatever happens to ctx. For an account that is logged out,
 // AccessToken returns redis.Nil.
 //
-// If refresh times out or the new tokens cannot be stored, the refresh token may be spent, and the
-// user has to log in again. So leave go-redis's retries enabled in rdb. It must also read from the
-// primary, without a client-side cache, because a stale read returns a spent token.
+// If refresh times out, or Redis then fails for all of storeTimeout, the refresh token may be spent,
+// and the user has to log in again. rdb must read from the primary, without a client-side cache,
+// because a stale read returns a spent token.
 //
 // To log the user out or in, first delete or replace the refresh token, and then the access token.
 func AccessToken(
@@ -77,15 +77,22 @@ if current ~= old then return 0 end
 redis.call('SET', key, new)
 return 1`
 
-// replaceRefreshToken stores next, unless the stored token is no longer old.
+// replaceRefreshToken stores next, unless the stored token is no longer old. It retries, because
+// next is the only valid refresh token.
 func replaceRefreshToken(
 	ctx context.Context, rdb redis.UniversalClient, key, old, next string,
 ) error {
-	stored, err := rdb.Eval(ctx, replaceScript, []string{key}, old, next).Bool()
-	if err == nil && !stored {
-		return ErrLoginChanged
+	deadline := time.Now().Add(storeTimeout)
+	for {
+		stored, err := rdb.Eval(ctx, replaceScript, []string{key}, old, next).Bool()
+		if err == nil && !stored {
+			return ErrLoginChanged
+		}
+		if err == nil || time.Now().After(deadline) {
+			return err
+		}
+		time.Sleep(500 * time.Millisecond)
 	}
-	return err
 }
 
 // cacheScript caches the access token only for the login that it belongs to.

@@ -135,6 +135,22 @@ func TestAccessTokenIsNotStored(t *testing.T) {
 	})
 }
 
+// Redis restarts with its data while the provider replies. go-redis's own retries end sooner.
+func TestAccessTokenIsStoredAfterARestart(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		node.Set(refreshKey, "refresh 1", 0)
+		rdb := w.AddClient("A", node).Redis()
+		time.AfterFunc(time.Second, node.Crash)
+		time.AfterFunc(20*time.Second, node.Restart)
+
+		access, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", slowRefresh(2*time.Second))
+		assert.NoError(t, err)
+		assert.Equal(t, "access 2", access)
+		assert.Equal(t, "refresh 2", node.Value(refreshKey))
+	})
+}
+
 // slowRefresh replies after d, unless its context is done first.
 func slowRefresh(d time.Duration) func(context.Context, string) (Tokens, error) {
 	return func(ctx context.Context, _ string) (Tokens, error) {
