@@ -293,8 +293,10 @@ func TryLock(ctx context.Context, nodes []redis.UniversalClient, name string,
 // fenceFloor returns the microseconds since 2025. Nodes that lose data would repeat their fences,
 // but by then the clock has moved on. The order of the fences still comes from the counters.
 func fenceFloor() int64 {
-	epoch := time.Date(2025, time.January, 1, 0, 0, 0, 0, time.UTC) // All clients must agree on it.
-	const limit = 1 << 52                                           // Even a clock in the far future must leave room to count.
+	// All clients must use the same epoch.
+	epoch := time.Date(2025, time.January, 1, 0, 0, 0, 0, time.UTC)
+	// Even a clock in the far future must leave room to count.
+	const limit = 1 << 52
 	return min(time.Since(epoch).Microseconds(), limit)
 }
 

@@ -156,6 +156,7 @@ var (
 	}
 	permanentRefusals = []string{
 		"NOAUTH", "WRONGPASS", "NOPERM", "DENIED", "OOM", "MISCONF", "WRONGTYPE", "CROSSSLOT",
+		"DB index is out of range",
 	}
 )
 

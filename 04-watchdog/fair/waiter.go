@@ -65,7 +65,7 @@ func (w *waiter) attempt(
 	if err != nil {
 		return nil, err
 	}
-	stays := w.exit.remaining() > 0
+	stays := w.exit.allowsStaying(w.last.stays)
 	req := w.newAcquireRequest(lease, ttl, stays)
 	lock, err := w.locker.attempt(ctx, name, ttl, policy, lease, req)
 	if err != nil {
@@ -92,7 +92,8 @@ func (w *waiter) newAcquireRequest(l *lease, ttl time.Duration, stays bool) *req
 	}
 	var entryTTL time.Duration
 	if stays {
-		entryTTL = w.entryTTL
+		// The entry also expires with the wait, in case the waiter gets no connection to leave.
+		entryTTL = min(w.entryTTL, max(time.Until(w.exit.endOfWait), time.Millisecond))
 	}
 	return newRequest(l.rdb, queuedAcquireScript, queueKeys(l.key),
 		l.token, ttl.Milliseconds(), w.id, entryTTL.Milliseconds())
@@ -103,22 +104,19 @@ func (w *waiter) recordFailure(attempt attemptRecord) {
 		w.unanswered = append(w.unanswered, previous)
 	}
 	w.last = attempt
-	if errors.Is(attempt.err, ErrNotAcquired) {
+	isBusy := errors.Is(attempt.err, ErrNotAcquired)
+	if isBusy {
 		w.contended = true
-		w.exit.roundTrip = time.Since(attempt.req.sentAt)
-		w.locker.roundTrip.Store(int64(w.exit.roundTrip))
+		roundTrip := time.Since(attempt.req.sentAt)
+		w.exit.addSample(roundTrip)
+		w.locker.roundTrip.Store(int64(roundTrip))
 	}
-	if w.contended || isUnknownOutcome(attempt.err) {
-		w.mayBeQueued = !w.hasLeft()
+	switch {
+	case isBusy && !attempt.stays && len(w.unanswered) == 0:
+		w.mayBeQueued = false // It has left, and no late attempt can queue it again.
+	case w.contended || isUnknownOutcome(attempt.err):
+		w.mayBeQueued = true
 	}
-}
-
-// hasLeft reports whether the latest attempt has removed the waiter's entry, and no command that
-// Redis may still execute could restore it.
-func (w *waiter) hasLeft() bool {
-	askedToLeave := !w.last.stays && w.last.req.script == queuedAcquireScript
-	confirmed := errors.Is(w.last.err, ErrNotAcquired) && !w.last.req.mayHaveRun
-	return askedToLeave && confirmed && len(w.unanswered) == 0
 }
 
 // wait blocks until the next attempt is due, at most for maxDelay, and returns the context's

@@ -13,8 +13,8 @@ import (
 // share a connection and read each other's replies. Earlier versions ignore NoRetry.
 var _ *redis.MultiDBClient
 
-// checkClient rejects a client that can admit two holders. It sends nothing, and cannot see through
-// a wrapper.
+// checkClient rejects a client that can admit two holders. It sends nothing. It cannot see through
+// a wrapper, or foresee a Ring's SetAddrs.
 func checkClient(rdb redis.UniversalClient) error {
 	if isNil(rdb) {
 		return errors.New("no Redis client")
@@ -23,7 +23,7 @@ func checkClient(rdb redis.UniversalClient) error {
 	case *redis.Ring:
 		// Options has the initial shards, and Len counts those that are up now.
 		if len(rdb.Options().Addrs) != 1 || rdb.Len() > 1 {
-			return switchesServersError("a Ring of several shards")
+			return switchesServersError("a Ring without a single fixed shard")
 		}
 	case *redis.MultiDBClient:
 		return switchesServersError("a MultiDBClient")

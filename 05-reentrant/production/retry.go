@@ -170,6 +170,7 @@ var (
 	}
 	permanentRefusals = []string{
 		"NOAUTH", "WRONGPASS", "NOPERM", "DENIED", "OOM", "MISCONF", "WRONGTYPE", "CROSSSLOT",
+		"DB index is out of range",
 	}
 )
 

@@ -1,13 +1,16 @@
 package failover_test
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/locks"
 	"example.com/redislock/internal/sim"
 	"example.com/redislock/internal/sim/timeline"
@@ -84,7 +87,6 @@ func TestFloorIsCapped(t *testing.T) {
 	})
 }
 
-// All nodes get the same floor, so their counters agree and no round is added.
 func TestFloorCostsNoRoundTrip(t *testing.T) {
 	const roundTrip = 10 * time.Millisecond
 	forBothLocks(t, 2030, func(f *fixture, ch locks.Chapter) {
@@ -102,4 +104,20 @@ func TestFloorCostsNoRoundTrip(t *testing.T) {
 		assert.Equal(f, want, time.Since(start).Round(time.Millisecond))
 		assert.NoError(f, lock.Unlock(ctx))
 	})
+}
+
+// With different floors, the counters would disagree and need a second round. This test needs the
+// real clock, which moves between the nodes' commands.
+func TestAllNodesGetTheSameFloor(t *testing.T) {
+	first, second := startMiniredis(t), startMiniredis(t)
+	locker, err := failover.New([]redis.UniversalClient{first, second}, longTimeout)
+	require.NoError(t, err)
+	forbidSettle := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+		assert.False(t, isSettle(cmd))
+		return next(ctx, cmd)
+	}
+	first.AddHook(sim.HookFunc(forbidSettle))
+	for range 20 {
+		require.NoError(t, locker.Do(ctx, "order:1", ttl, func(context.Context) error { return nil }))
+	}
 }

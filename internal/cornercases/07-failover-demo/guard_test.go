@@ -61,6 +61,8 @@ func TestGuardAcceptsAnotherProcessWithSameToken(t *testing.T) {
 	rdb := startMiniredis(t)
 	guard := failover.NewGuard(rdb)
 	require.NoError(t, guard.Write(ctx, "stock", "99", 34))
+	writer := rdb.HGet(ctx, "guard:stock", "writer").Val()
+	require.Regexp(t, "^[A-Z2-7]{26,}:34$", writer, "a process must have a random ID")
 	require.NoError(t, rdb.HSet(ctx, "guard:stock", "writer", "other:34", "seq", 1<<40).Err())
 
 	require.NoError(t, guard.Write(ctx, "stock", "98", 34))

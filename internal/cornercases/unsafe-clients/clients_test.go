@@ -94,6 +94,7 @@ func TestClientsThatSwitchServersAreRefused(t *testing.T) {
 		"Ring":                     {ringOfTwo, "Ring"},
 		"Ring with one live shard": {ringWithDeadShard, "Ring"},
 		"Ring with an added shard": {ringWithAddedShard, "Ring"},
+		"Ring without shards yet":  {emptyRing, "Ring"},
 		"MultiDBClient":            {multiDB, "MultiDBClient"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -52,6 +52,8 @@ func newRing(t *testing.T, addrs map[string]string) *redis.Ring {
 	return closeAtEnd(t, redis.NewRing(opts))
 }
 
+func emptyRing(t *testing.T) redis.UniversalClient { return newRing(t, nil) }
+
 func ringOfOne(t *testing.T) redis.UniversalClient {
 	return newRing(t, map[string]string{"a": newServer(t)})
 }

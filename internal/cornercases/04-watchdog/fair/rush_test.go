@@ -23,25 +23,30 @@ type rush struct {
 	roundTrip time.Duration
 	deadline  time.Duration  // of each call's context
 	maxWait   *time.Duration // WithMaxWait, if set
+	newLocker bool           // each caller has its own Locker
 }
 
 // run returns the callers that acquired the lock, numbered in order of arrival.
 func (r rush) run(t *testing.T, ch locks.Chapter) (winners []int) {
 	const length, hold = 2 * time.Second, 100 * time.Millisecond
-	interval := r.roundTrip / 8
+	interval := r.roundTrip / 4
 	if sim.RaceDetector {
-		interval *= 4
+		interval *= 2
 	}
 	sim.Run(t, func(w *sim.World) {
 		manyConns := func(o *redis.Options) { o.PoolSize = 100 }
 		rdb := w.AddClient("A", w.AddNode("Redis"), manyConns).Redis()
 		rdb.AddHook(latency(r.roundTrip))
-		locker := ch.New(locks.Options{MaxWait: r.maxWait}, rdb)
+		shared := ch.New(locks.Options{MaxWait: r.maxWait}, rdb)
 
 		var holders atomic.Int32
 		var wg sync.WaitGroup
 		for caller := 0; w.Now() < length; caller++ {
 			wg.Go(func() {
+				locker := shared
+				if r.newLocker {
+					locker = ch.New(locks.Options{MaxWait: r.maxWait}, rdb)
+				}
 				waitCtx, cancel := context.WithTimeout(ctx, r.deadline)
 				defer cancel()
 				lock, err := locker.Lock(waitCtx, "order:1", ttl)
@@ -82,6 +87,7 @@ func TestRushIsServedInOrder(t *testing.T) {
 		"limited wait":            {roundTrip: 10 * ms, deadline: time.Minute, maxWait: new(200 * ms)},
 		"deadline":                {roundTrip: 10 * ms, deadline: 200 * ms},
 		"deadline, far Redis":     {roundTrip: 60 * ms, deadline: 400 * ms},
+		"a Locker for each call":  {roundTrip: 10 * ms, deadline: 200 * ms, newLocker: true},
 		"time for one attempt":    {roundTrip: 10 * ms, deadline: 15 * ms},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -138,17 +144,75 @@ func TestWaiterKeepsItsPositionUntilItsLastAttempt(t *testing.T) {
 	}
 }
 
-// One slow attempt makes B leave the queue early. The next shows that there is time, so B rejoins.
-func TestWaiterRejoinsAfterOneSlowAttempt(t *testing.T) {
-	order := simulate(t, func(w *sim.World, a, b, _, _ *client) {
-		b.timeout = 200 * time.Millisecond
-		slow := b.DeliverLate(resp.Acquires)
+// B leaves in time for a late timer, although its round trips take no time.
+func TestWaiterLeavesBeforeItsDeadline(t *testing.T) {
+	simulate(t, func(w *sim.World, a, b, _, _ *client) {
+		b.timeout = time.Second
 		lockInOrder(w, a, b)
-		w.AdvanceTo(200 * time.Millisecond)
-		slow.Deliver()
-		w.AdvanceTo(290 * time.Millisecond)
-		a.release()
-		w.AdvanceTo(time.Second)
+		w.AdvanceTo(1098 * time.Millisecond)
+		assert.Zero(w, a.Redis().ZCard(ctx, queueKey).Val())
 	})
-	require.Equal(t, []string{"A 1ms", "B 290ms"}, order)
+}
+
+// B cannot leave the queue, as when its pool is full. Its entry does not outlast its wait.
+func TestEntryExpiresWithTheWait(t *testing.T) {
+	order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
+		b.timeout = time.Second
+		lockInOrder(w, a, b, c)
+		w.AdvanceTo(time.Second)
+		b.Partition()
+		w.AdvanceTo(1200 * time.Millisecond)
+		a.release()
+		w.AdvanceTo(5 * time.Second)
+	})
+	require.Equal(t, []string{"A 1ms", "C 1.2s"}, order)
+}
+
+// B's first attempt, as on a new connection, or one of its polls takes 900 ms. That says little
+// about the next round trip, so B stays ahead of C.
+func TestOneSlowAttemptDoesNotCostThePosition(t *testing.T) {
+	for name, slowFrom := range map[string]time.Duration{"first": 0, "poll": 200 * time.Millisecond} {
+		t.Run(name, func(t *testing.T) {
+			order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
+				b.timeout = 2500 * time.Millisecond
+				var slowed atomic.Bool
+				b.Redis().AddHook(sim.HookFunc(
+					func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+						if cmd.Name() == "eval" && w.Now() >= slowFrom && !slowed.Swap(true) {
+							defer time.Sleep(900 * time.Millisecond)
+						}
+						return next(ctx, cmd)
+					}))
+				lockInOrder(w, a, b, c)
+				w.AdvanceTo(2 * time.Second)
+				a.release()
+				w.AdvanceTo(3 * time.Second)
+			})
+			require.Equal(t, []string{"A 1ms", "B 2s"}, order)
+		})
+	}
+}
+
+// The Locker's latest attempt was slow, so B seems to have no time to queue. Its own attempt shows
+// that it has.
+func TestWaiterJoinsAfterAStaleEstimate(t *testing.T) {
+	order := simulate(t, func(w *sim.World, a, b, _, _ *client) {
+		lockInOrder(w, a)
+		w.Nodes()[0].Set("lock:other", "token", 0)
+		otherCtx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		go b.locker.Lock(otherCtx, "other", ttl) // This also keeps the subscription open.
+		w.AdvanceTo(100 * time.Millisecond)
+		slowPoll := b.DeliverLate(resp.Acquires)
+		w.AdvanceTo(time.Second)
+		slowPoll.Deliver()
+
+		w.AdvanceTo(1001 * time.Millisecond)
+		b.timeout = 200 * time.Millisecond
+		b.Do(b.acquire)
+		w.AdvanceTo(1100 * time.Millisecond)
+		a.release()
+		w.AdvanceTo(2 * time.Second)
+	})
+	require.Equal(t, []string{"A 1ms", "B 1.1s"}, order)
 }
