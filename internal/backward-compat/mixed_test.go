@@ -3,6 +3,7 @@ package main
 import (
 	"flag"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"testing"
@@ -16,14 +17,19 @@ import (
 func TestMixedVersions(t *testing.T) {
 	t.Parallel()
 	root := rootWithHistory(t)
-	work, err := newWorkspace(root, t.TempDir())
+	env, err := newWorkspace(root, t.TempDir())
 	require.NoError(t, err)
 	// The child inherits this variable. Reading it here makes it part of go test's cache key.
 	t.Log("REDISLOCK_REQUIRE_REDIS=" + os.Getenv("REDISLOCK_REQUIRE_REDIS"))
 
-	run(t, filepath.Join(root, mixedDir), work.env, "go", "test", "-vet=off", "-count=1",
+	cmd := exec.Command("go", "test", "-vet=off", "-count=1",
 		"-gcflags=example.com/released/...=-N -l -dwarf=false", // compiles faster
 		"-v="+strconv.FormatBool(testing.Verbose()),
 		"-race="+strconv.FormatBool(sim.RaceDetector),
 		"-shuffle="+flag.Lookup("test.shuffle").Value.String())
+	cmd.Dir = filepath.Join(root, mixedDir)
+	cmd.Env = env
+	out, err := cmd.CombinedOutput()
+	t.Logf("%s\n%s", cmd, out)
+	require.NoError(t, err)
 }

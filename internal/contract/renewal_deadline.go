@@ -305,7 +305,7 @@ var deadlineCases = []testCase{
 		description: "WithMaxHold(0) means no limit, so an unset configuration value can be " +
 			"passed on.",
 		run: func(t *fixture) {
-			lock := t.newClient("A").withOptions(locks.Options{ZeroMaxHold: true}).mustAcquire(key)
+			lock := t.newClient("A").withZeroOptions().mustAcquire(key)
 			t.advanceTo(10 * time.Minute)
 			assert.NoError(t, lock.cause())
 			assert.NoError(t, lock.Unlock(ctx))

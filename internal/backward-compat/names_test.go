@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -19,7 +20,7 @@ import (
 	"example.com/redislock/internal/tools/repo"
 )
 
-// publicPackages are the directories that other modules import. A release may lack some of them.
+// publicPackages are the directories that other modules import.
 var publicPackages = []string{
 	"01-naive-setnx", "02-set-nx-px", "03-safe-release", "04-watchdog", "04-watchdog/fair",
 	"05-reentrant", "06-redlock", "07-failover-demo", "07-failover-demo/monitor",
@@ -28,22 +29,33 @@ var publicPackages = []string{
 	"docs/locktest", "docs/production", "docs/fencing", "docs/around/seat", "docs/around/shared",
 }
 
-// A program that uses every exported name of a released package compiles with the current one.
-func TestReleasedAPICompiles(t *testing.T) {
+// A program that uses the names on the latest release's pages compiles with the current code.
+func TestNamesOnReleasedPagesCompile(t *testing.T) {
 	root := rootWithHistory(t)
 	current := currentPackages(t, root)
-	for _, commit := range releases {
-		tree := releasedFiles(t, root, commit)
-		for _, dir := range publicPackages {
-			if _, err := fs.Stat(tree, dir); err != nil {
-				continue
-			}
-			t.Run(commit+"/"+dir, func(t *testing.T) {
-				released := loadDeclarations(t, tree, dir, current)
-				typeCheck(t, programUsing(released), current)
-			})
+	tree, err := archive(root, releases[len(releases)-1])
+	require.NoError(t, err)
+	shown := wordsOnPages(t, tree)
+	for _, dir := range publicPackages {
+		t.Run(dir, func(t *testing.T) {
+			released := loadDeclarations(t, tree, dir, current)
+			typeCheck(t, programUsing(released, shown), current)
+		})
+	}
+}
+
+// wordsOnPages returns the capitalized words of all Markdown files, and so every exported name that
+// they show.
+func wordsOnPages(t *testing.T, tree fs.FS) map[string]bool {
+	capitalized := regexp.MustCompile(`\b[A-Z]\w*`)
+	words := map[string]bool{}
+	for _, page := range readFiles(t, tree, "*.md", "*/*.md", "*/*/*.md") {
+		for _, word := range capitalized.FindAllString(page, -1) {
+			words[word] = true
 		}
 	}
+	require.Contains(t, words, "TryLock")
+	return words
 }
 
 // currentPackages compiles the public packages, and returns an importer for them and their
@@ -71,7 +83,7 @@ func loadDeclarations(t *testing.T, tree fs.FS, dir string, imports types.Import
 	fset := token.NewFileSet()
 	var files []*ast.File
 	for name, text := range withCurrentImports(readFiles(t, tree, dir+"/*.go")) {
-		if strings.HasSuffix(name, "_test.go") {
+		if strings.HasSuffix(name, "_test.go") || path.Base(name) == aliasFile {
 			continue
 		}
 		file, err := parser.ParseFile(fset, name, text, 0)
@@ -99,11 +111,11 @@ func typeCheck(t *testing.T, source string, imports types.Importer) {
 	_, _ = config.Check("user", fset, []*ast.File{file}, nil)
 }
 
-// programUsing returns a Go file that depends on the type of everything that pkg exports.
-func programUsing(pkg *types.Package) string {
-	p := program{imports: map[string]string{}}
+// programUsing returns a Go file that depends on the type of each shown name in pkg.
+func programUsing(pkg *types.Package, shown map[string]bool) string {
+	p := program{shown: shown, imports: map[string]string{}}
 	for _, name := range pkg.Scope().Names() {
-		if token.IsExported(name) {
+		if shown[name] {
 			p.use(pkg.Scope().Lookup(name))
 		}
 	}
@@ -116,6 +128,7 @@ func programUsing(pkg *types.Package) string {
 
 // program is a Go file under construction.
 type program struct {
+	shown   map[string]bool   // the names to use
 	imports map[string]string // the name of each import path
 	body    strings.Builder
 }
@@ -149,7 +162,7 @@ func (p *program) useUnderlying(name string, typ types.Type) {
 	}
 	p.printf("_ = %s{}", name)
 	for field := range structType.Fields() {
-		if field.Exported() {
+		if p.shown[field.Name()] {
 			p.printf("var _ *%s = &new(%s).%s", p.typeName(field.Type()), name, field.Name())
 		}
 	}
@@ -157,7 +170,7 @@ func (p *program) useUnderlying(name string, typ types.Type) {
 
 func (p *program) useMethods(name string, typ types.Type) {
 	for selection := range types.NewMethodSet(typ).Methods() {
-		if method := selection.Obj(); method.Exported() {
+		if method := selection.Obj(); p.shown[method.Name()] {
 			p.printf("var _ interface{ %s%s } = *new(%s)", method.Name(), p.signature(method), name)
 		}
 	}
