@@ -127,7 +127,6 @@ type hold struct {
 	token  string
 	ttl    time.Duration
 
-	sent     time.Time // for Chapter04
 	deadline time.Time // from chapter 04 on
 	fence    int64     // chapter 07
 }

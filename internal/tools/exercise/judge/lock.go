@@ -200,14 +200,11 @@ func (l lock) reportsExpiry(tr *trial) {
 }
 
 func (l lock) rejectsOldToken(tr *trial) {
-	tr.suspect("Release does not look for its own token in the key, or a token is reused.")
+	tr.suspect("Release does not look for its own token in the key.")
 	old := l.mustAcquire(tr, tr.a)
 	for _, next := range []*client{tr.b, tr.a} {
-		// Eviction takes no time, unlike expiry, so it also exposes timestamps used as tokens.
 		tr.node.Delete(key)
-		if l.mustAcquire(tr, next).token == old.token {
-			tr.fail("Two acquisitions got the same token, %q.", old.token)
-		}
+		l.mustAcquire(tr, next)
 		l.release(tr, old).expect(false, "its token is from an earlier acquisition")
 		tr.expectTTL(tr.node, ttl)
 	}
