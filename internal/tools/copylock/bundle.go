@@ -90,10 +90,12 @@ func (b *bundle) gofmt() error {
 	return nil
 }
 
+const originPrefix = "Copied from " + repo.ModulePath
+
 // origin returns a line that says where the named files of dir came from.
 func origin(r *repo.Repo, dir string, names []string) string {
-	return fmt.Sprintf("Copied from %s/%s, commit %s. See %s.",
-		repo.ModulePath, dir, commit(r, dir, names), licenseFile)
+	return fmt.Sprintf("%s/%s, commit %s. See %s.",
+		originPrefix, dir, commit(r, dir, names), licenseFile)
 }
 
 // commit returns the current commit, and notes whether any of the named files differs from it.

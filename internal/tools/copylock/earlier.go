@@ -20,7 +20,7 @@ type earlierLock struct {
 	library string // set instead of code if the module uses a library's lock
 }
 
-// productionMarker identifies a production lock in every release.
+// productionMarker identifies a production lock.
 const productionMarker = `*Locker) TryLock(`
 
 // findEarlierLock examines the code that a plan would replace, or that conflicts with the copy.

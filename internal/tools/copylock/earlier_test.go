@@ -18,11 +18,8 @@ const keysMayChange = "WARNING: the Redis keys may change"
 // keepKeys replaces code whose keys the commands cannot know.
 var keepKeys = Options{Force: true, KeyPrefix: new("lock:")}
 
-// newCopy returns a copy of lock 03 that a commit made, or a current one.
-func newCopy(t *testing.T, commit string) *fixture {
-	if commit != "current" {
-		return newLegacyFixture(t, commit)
-	}
+// newCopy returns a copy of production lock 03.
+func newCopy(t *testing.T) *fixture {
 	f := newRealFixture(t)
 	f.mustLift(Options{})
 	return f
@@ -59,16 +56,14 @@ func (f *fixture) assertNeedsPrefix(command string, opts Options, suggested stri
 }
 
 func TestEditThatMayChangeTheKeysNeedsAPrefix(t *testing.T) {
-	for _, tc := range []struct{ commit, file, from, to, suggested string }{
-		{"e31c5a0", "options.go", `"lock:" + key`, `"lock:" + key + ":v2"`, "<prefix>"},
-		{"e31c5a0", "options.go", `func redisKey(`, `// Moved: func redisKey(`, "<prefix>"},
-		{"current", "options.go", `"lock:",`, `appPrefix,`, "<prefix>"},
-		{"current", "locker.go", `keyPrefix + name`, `keyPrefix + tenant + name`, "lock:"},
-		{"current", "locker.go", "l.redisKey(name)", "l.redisKey(tenant + name)", "lock:"},
-		{"current", "locker.go", "package ", "<<<<<<< HEAD\npackage ", "lock:"},
-		{"current", "locker.go", "\nfunc New(", "\n<<<<<<< HEAD\nfunc New(", "lock:"},
+	for _, tc := range []struct{ file, from, to, suggested string }{
+		{"options.go", `"lock:",`, `appPrefix,`, "<prefix>"},
+		{"locker.go", `keyPrefix + name`, `keyPrefix + tenant + name`, "lock:"},
+		{"locker.go", "l.redisKey(name)", "l.redisKey(tenant + name)", "lock:"},
+		{"locker.go", "package ", "<<<<<<< HEAD\npackage ", "lock:"},
+		{"locker.go", "\nfunc New(", "\n<<<<<<< HEAD\nfunc New(", "lock:"},
 	} {
-		f := newCopy(t, tc.commit)
+		f := newCopy(t)
 		f.edit(tc.file, tc.from, tc.to)
 		f.assertNeedsPrefix("lift", Options{}, tc.suggested)
 		f.assertNeedsPrefix("lift", Options{Force: true}, tc.suggested)
@@ -88,17 +83,15 @@ func TestOtherEditsNeedNoPrefix(t *testing.T) {
 
 	out := f.mustCopy(Options{Lock: "06", Force: true})
 	f.assertPrefix("shop:", out)
-	assert.Contains(t, out, "You wrote or edited these files:\n  lock.go\n")
+	assert.Contains(t, out, "You may have written or edited these files:\n  lock.go\n")
 	assert.NotContains(t, out, "WARNING")
 }
 
 func TestPlainUpdateIsNeitherRefusedNorWarnedOf(t *testing.T) {
-	for _, commit := range []string{"9324c4e", "e31c5a0", "current"} {
-		f := newCopy(t, commit)
-		f.write("lock_test.go", f.read("lock_test.go")+"const key2 = \"only a test's\"\n")
-		for _, lock := range []string{"03", "04", "fair", "05"} {
-			assert.NotContains(t, f.mustLift(Options{Lock: lock, Force: true}), "WARNING", commit)
-		}
+	f := newCopy(t)
+	f.write("lock_test.go", f.read("lock_test.go")+"const key2 = \"only a test's\"\n")
+	for _, lock := range []string{"03", "04", "fair", "05"} {
+		assert.NotContains(t, f.mustLift(Options{Lock: lock, Force: true}), "WARNING", lock)
 	}
 }
 
@@ -204,7 +197,7 @@ func TestCopyFromAnEditedRepository(t *testing.T) {
 		checksums := manifest{}
 		for name, text := range files {
 			f.write(name, strings.ReplaceAll(text, tc.from, tc.to))
-			checksums[name] = []string{checksum(f.read(name))}
+			checksums[name] = checksum(f.read(name))
 		}
 		f.write(manifestFile, checksums.String())
 

@@ -7,7 +7,7 @@ import (
 	"example.com/redislock/internal/term"
 )
 
-// These identify a kind of lock in every release.
+// These identify a kind of lock.
 const (
 	hashMarker   = `'HSET', key, token`      // chapter 05's lock.go
 	quorumMarker = `[]redis.UniversalClient` // the nodes of locks 06 and 07

@@ -16,9 +16,8 @@ import (
 // manifestFile is written beside the lock, in the format of sha256sum. Its comments hold a record.
 const manifestFile = "redislock.sum"
 
-// manifest maps the name of each file that was copied to the checksums that it may have while
-// unmodified.
-type manifest map[string][]string
+// manifest maps the name of each file that was copied to its checksum.
+type manifest map[string]string
 
 var manifestLine = regexp.MustCompile(`^([0-9a-f]{64})\s+(\S+)$`)
 
@@ -38,23 +37,19 @@ func parseManifest(text string) (m manifest, valid bool) {
 			continue
 		}
 		sum, name := match[1], match[2]
-		m[name] = append(m[name], sum)
+		m[name] = sum
 	}
 	return m, valid
 }
 
 func (m manifest) names() []string { return slices.Sorted(maps.Keys(m)) }
 
-func (m manifest) matches(name, text string) bool {
-	return slices.Contains(m[name], checksum(text))
-}
+func (m manifest) matches(name, text string) bool { return m[name] == checksum(text) }
 
 func (m manifest) String() string {
 	var text strings.Builder
 	for _, name := range m.names() {
-		for _, sum := range m[name] {
-			fmt.Fprintf(&text, "%s  %s\n", sum, name)
-		}
+		fmt.Fprintf(&text, "%s  %s\n", m[name], name)
 	}
 	return text.String()
 }

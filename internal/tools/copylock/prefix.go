@@ -55,9 +55,8 @@ var prefixPatterns = map[string]*regexp.Regexp{
 	// lock.go
 	"Do":      keyStatement,
 	"TryLock": keyStatement,
-	// A production lock, with and without WithKeyPrefix
+	// A production lock
 	"defaultOptions": regexp.MustCompile(`keyPrefix: *(` + stringLiteral + `),`),
-	"redisKey":       regexp.MustCompile(`\{ return (` + stringLiteral + `) \+ key \}`),
 }
 
 // readPrefix returns the key prefix of the lock among files, even if it was copied by hand.

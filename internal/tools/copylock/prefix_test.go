@@ -27,7 +27,7 @@ func (f *fixture) assertPrefix(prefix, out string) {
 	assert.Contains(f.t, out, `named "invoice" has the Redis key `+strconv.Quote(prefix+"invoice"))
 }
 
-// forgetRecord leaves only the checksums in the manifest, as in the first releases that had one.
+// forgetRecord leaves only the checksums in the manifest, as release 23bf499e wrote it.
 func (f *fixture) forgetRecord() {
 	checksums, _ := parseManifest(f.read(manifestFile))
 	f.write(manifestFile, checksums.String())
@@ -82,13 +82,11 @@ func TestRecordedPrefixNeedsNoCode(t *testing.T) {
 }
 
 func TestEditedPrefixIsKept(t *testing.T) {
-	for _, tc := range []struct{ commit, file, from, to, prefix string }{
-		{"9324c4e", "lock.go", `"lock:" + key`, `"shop:" + key`, "shop:"},
-		{"e31c5a0", "options.go", `"lock:" + key`, `"" + key`, ""},
-		{"current", "options.go", `"lock:",`, `"lock: ",`, "lock: "},
-		{"current", "options.go", `"lock:",`, "``,", ""},
+	for _, tc := range []struct{ file, from, to, prefix string }{
+		{"options.go", `"lock:",`, `"lock: ",`, "lock: "},
+		{"options.go", `"lock:",`, "``,", ""},
 	} {
-		f := newCopy(t, tc.commit)
+		f := newCopy(t)
 		f.edit(tc.file, tc.from, tc.to)
 		out := f.mustLift(Options{Force: true})
 		f.assertPrefix(tc.prefix, out)

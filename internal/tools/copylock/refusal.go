@@ -49,7 +49,7 @@ func (p *plan) whyForce() (message string) {
 		message += "These files already exist in " + p.dest.path(".") + ":\n" + fileList(p.existing)
 	}
 	if len(p.toBackUp) > 0 {
-		message += "You wrote or edited:\n" + fileList(p.toBackUp)
+		message += "You may have written or edited:\n" + fileList(p.toBackUp)
 	}
 	message += conflictList(p.conflicts) + "\n"
 	switch {

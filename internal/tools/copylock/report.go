@@ -20,7 +20,7 @@ func printChanges(out io.Writer, p *plan) {
 		fmt.Fprintf(out, "\nRemoved these files of the previous copy:\n%s", fileList(p.obsolete))
 	}
 	if len(p.toBackUp) > 0 {
-		fmt.Fprintf(out, "\nYou wrote or edited these files:\n%s", fileList(p.toBackUp))
+		fmt.Fprintf(out, "\nYou may have written or edited these files:\n%s", fileList(p.toBackUp))
 		fmt.Fprintf(out, "Your versions are saved in %s.\n", p.dest.path(p.backupDir))
 		fmt.Fprintln(out, "Merge back what you need, and then delete that directory.")
 	}
