@@ -2,6 +2,9 @@
 // it does not exist).
 //
 // It has two deliberate bugs, which chapter 2 fixes. Do not use it.
+//
+// Call [Do] with a lock's name. It is built on [Acquire] and [Release], which take the Redis key.
+// Do returns [ErrBusy] if the lock stays held.
 package naivesetnx
 
 import (

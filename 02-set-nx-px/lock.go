@@ -1,6 +1,9 @@
 // Package setnxpx is chapter 2: a lock that sets its key, a token and the TTL in one command.
 //
 // Its release has a deliberate bug, which chapter 3 fixes. Do not use it.
+//
+// Call [Do] with a lock's name. It is built on [Acquire] and [Release], which take the Redis key.
+// Its errors are [ErrBusy] and [ErrLost].
 package setnxpx
 
 import (

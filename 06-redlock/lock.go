@@ -3,6 +3,10 @@
 // stay down for a TTL, or it can vote twice.
 //
 // A paused holder can still write after its lease has expired. Chapter 7 rejects that write.
+//
+// Call [TryLock] or [WaitForLock] with a lock's name and then [Lease.Run], or call [Do], which
+// waits and runs. Their errors are [ErrBusy] and [ErrLost]. The algorithm is in [Acquire],
+// [Release], [Renew] and [Watch], which take the Redis key.
 package redlock
 
 import (

@@ -2,6 +2,11 @@
 // its fencing token, or fence. The storage (storage.go) uses it to reject a paused holder's write.
 //
 // On one Redis, acquireScript is the whole recipe: SET NX PX and INCR in one script.
+//
+// Call [TryLock] or [WaitForLock] with a lock's name and then [Lease.Run], or call [Do], which
+// waits and runs. Their errors are [ErrBusy] and [ErrLost]. The algorithm is in [Acquire],
+// [Release], [Renew] and [Watch], which take the Redis key. Acquire returns a [Grant]. The storage
+// is [Read] and [Write].
 package failover
 
 import (

@@ -3,6 +3,7 @@ package doccheck
 import (
 	"go/token"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -12,17 +13,14 @@ import (
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
-// A chapter's package comment calls every name that it does not mention deprecated.
+// A chapter's package comment says what each of its exported names is for.
 func TestGoDocLeadsToTheLesson(t *testing.T) {
 	r := repotest.Real(t)
+	declarations := regexp.MustCompile(`(?m)^(const|var|func|type) `)
 	for _, ch := range r.Chapters {
 		output, err := exec.Command("go", "doc", "-C", r.Root, "./"+ch.Dir).CombinedOutput()
 		require.NoError(t, err, "%s", output)
-		comment, _, hasOldNames := strings.Cut(string(output), "Every other name")
-		if !hasOldNames {
-			assert.NoFileExists(t, r.Path(ch.Dir+"/old_names.go"))
-			continue
-		}
+		comment := declarations.Split(string(output), 2)[0]
 		assert.Regexp(t, `^package .*\s+Package \w+ is chapter`, comment)
 
 		lesson, err := r.Lesson(ch.Dir)
