@@ -28,7 +28,6 @@ var ambiguousCases = []testCase{
 	{
 		name:        "ambiguous_acquire_is_rolled_back",
 		description: "An acquire that gets an ambiguous error may have run, so its key is removed.",
-		since:       "03",
 		only:        virtualTime,
 		run: func(t *fixture) {
 			a := t.newClient("A")
@@ -48,8 +47,7 @@ var ambiguousCases = []testCase{
 		name: "ambiguous_release_is_not_a_loss",
 		description: "A release that gets an ambiguous error may have run, so a second Unlock " +
 			"that finds no key is unconfirmed.",
-		since: "03",
-		only:  virtualTime,
+		only: virtualTime,
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			for _, reply := range ambiguousReplies {
@@ -116,8 +114,7 @@ var ambiguousCases = []testCase{
 		name: "refusal_is_a_known_outcome",
 		description: "Redis's own refusals prove that a command had no effect. An acquire needs " +
 			"no rollback, and an Extend does not cap a later one.",
-		since: "03",
-		only:  virtualTime,
+		only: virtualTime,
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			for _, reply := range []string{replyPermanent, replyOOM} {
@@ -146,8 +143,7 @@ var ambiguousCases = []testCase{
 		name: "standalone_client_of_a_cluster_fails_at_once",
 		description: "A standalone client cannot follow a redirect. TryLock and Lock name it at " +
 			"once, and retry neither the acquire nor its rollback.",
-		since: "03",
-		only:  virtualTime,
+		only: virtualTime,
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			t.server.FailCommands(replyMoved)

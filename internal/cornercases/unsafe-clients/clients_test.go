@@ -32,9 +32,6 @@ type user struct {
 func users() []user {
 	var all []user
 	for _, ch := range locks.Packages {
-		if ch.Number() < "03" {
-			continue
-		}
 		all = append(all, lockUser(ch))
 		if !ch.HasQueue {
 			all = append(all, lockUser(ch.Small()))

@@ -26,7 +26,7 @@ func TestOther()`,
 var commonCases = slices.Concat(acquireCases)
 var watchdogCases = slices.Concat(lateCases(1))
 var acquireCases = []string{"A1_reply_lost", "A1_own_key", "A2", "A1_reply_lost"}
-var knownFlaws = []string{"A1_not_a_case"}
+var otherNames = []string{"A1_not_a_case"}
 
 func lateCases(int) []string { return []string{"A1_Q3_late_reply"} }`,
 	})
