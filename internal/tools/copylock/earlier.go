@@ -27,7 +27,7 @@ const productionMarker = `*Locker) TryLock(`
 func findEarlierLock(p *plan) earlierLock {
 	displaced := slices.Concat(p.existing, p.conflicting)
 	if !slices.ContainsFunc(displaced, isLockCode) && !slices.Contains(displaced, manifestFile) {
-		return libraryLock(p.dest.goMod)
+		return otherLock(p.dest)
 	}
 	files := p.dest.goFiles()
 	maps.DeleteFunc(files, func(name, _ string) bool { return !slices.Contains(displaced, name) })
@@ -48,13 +48,27 @@ func findEarlierLock(p *plan) earlierLock {
 	case e.prefix == nil:
 		e.doubt = "the key prefix of the code in DEST could not be read"
 	case len(suspects) > 0:
-		e.doubt = "your code in " + strings.Join(suspects, ", ") + " may affect the keys"
+		e.doubt = "the keys of your version of " + strings.Join(suspects, ", ") + " cannot be checked"
 	case production && p.bundle.target == "copy":
 		e.doubt = "the callers of your production lock may pass WithKeyPrefix"
 	case !sameKeyDefinitions(e.code, joinCode(p.bundle.files)):
 		e.doubt = "the previous copy builds its keys differently"
 	}
 	return e
+}
+
+// setIfMissing matches the command that a hand-written lock acquires with.
+var setIfMissing = regexp.MustCompile(`(?i)setnx|["']nx["']`)
+
+// otherLock looks for a lock that a first copy does not displace, but may be meant to replace.
+func otherLock(dest destination) earlierLock {
+	files := dest.goFiles()
+	for _, name := range files.Names() {
+		if isLockCode(name) && setIfMissing.MatchString(files[name]) {
+			return earlierLock{doubt: name + " uses SET NX, so it may be a lock of your own"}
+		}
+	}
+	return libraryLock(dest.goMod)
 }
 
 // lockLibrary matches the modules whose locks have their bare names as keys.

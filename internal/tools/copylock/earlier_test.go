@@ -95,7 +95,13 @@ func TestPlainUpdateIsNeitherRefusedNorWarnedOf(t *testing.T) {
 	}
 }
 
-func TestOwnCodeNeedsAPrefixOnlyIfItIsInTheWay(t *testing.T) {
+func TestOnlyAnUpdatePointsToTheChangelog(t *testing.T) {
+	f := newRealFixture(t)
+	assert.NotContains(t, f.mustCopy(Options{}), "CHANGELOG.md")
+	assert.Contains(t, f.mustCopy(Options{Force: true}), "CHANGELOG.md")
+}
+
+func TestOwnCodeNeedsAPrefixOnlyIfItIsInTheWayOrALock(t *testing.T) {
 	const lock = "\n\nfunc TryLock() {}\n\nfunc New() {}\n"
 	for _, tc := range []struct {
 		file, text string
@@ -105,7 +111,11 @@ func TestOwnCodeNeedsAPrefixOnlyIfItIsInTheWay(t *testing.T) {
 		{"mutex.go", "package lock" + lock, true},
 		{"mutex.go", "package other\n\nfunc Obtain() {}\n", true},
 		{"main.go", "package main" + lock, true},
+		{"mutex.go", "package lock\n\nfunc Obtain() { rdb.SetNX(ctx, k, v, ttl) }\n", true},
+		{"mutex.go", "package lock\n\nfunc Obtain() { rdb.Do(ctx, \"set\", k, v, \"nx\") }\n", true},
+		{"mutex.go", "package lock\n\nconst obtain = `redis.call('SET', k, v, 'NX')`\n", true},
 		{"cache.go", "package lock\n\nfunc Get() {}\n", false},
+		{"cache_test.go", "package lock\n\nfunc fill() { rdb.SetNX(ctx, k, v, ttl) }\n", false},
 		{"mutex_test.go", "package lock" + lock, false},
 		{"main.go", "package main\n\nfunc main() {}\n", false},
 	} {

@@ -161,6 +161,13 @@ func TestLiftKeepsThePrefixOfALockGo(t *testing.T) {
 	}
 }
 
+func TestMonitorWithoutAPrefixSaysThatItAuditsEveryKey(t *testing.T) {
+	for prefix, everyKey := range map[string]bool{"": true, "shop:": false} {
+		out := newRealFixture(t).mustLift(Options{With: "monitor", KeyPrefix: &prefix})
+		assert.Equal(t, everyKey, strings.Contains(out, "every key"), out)
+	}
+}
+
 func TestMonitorGetsThePrefix(t *testing.T) {
 	f := newRealFixture(t)
 	f.mustLift(Options{With: "monitor", KeyPrefix: new("shop:")})

@@ -16,6 +16,9 @@ func printChanges(out io.Writer, p *plan) {
 		b.sourceDir, p.dest.path("."), b.packageName, fileList(b.files.Names()))
 	fmt.Fprintf(out, "Commit them, and %s beside them: an update needs it.\n",
 		manifestFile)
+	if len(p.existing) > 0 {
+		fmt.Fprintln(out, "Before you deploy an update, follow the steps in CHANGELOG.md.")
+	}
 	if len(p.obsolete) > 0 {
 		fmt.Fprintf(out, "\nRemoved these files of the previous copy:\n%s", fileList(p.obsolete))
 	}
@@ -59,5 +62,9 @@ func printNextSteps(out io.Writer, dest destination, b *bundle) {
 		fmt.Fprintln(out, `The tests are left out if "go version" prints 1.24. The lock still builds.`)
 	}
 	fmt.Fprint(out, b.advice)
+	if b.withMonitor && b.prefix == "" {
+		fmt.Fprintln(out, "Without a prefix, the audit treats every key as a lock. If the database has\n"+
+			"other data, set Limits.Pattern, or -pattern on the command line.")
+	}
 	fmt.Fprintf(out, "\nA lock named \"invoice\" has the Redis key %q.\n", b.prefix+"invoice")
 }
