@@ -246,3 +246,59 @@ func TestLockRetriesWhenTwoRoundsExceedTTL(t *testing.T) {
 		require.NoError(w, lock.Unlock(ctx))
 	})
 }
+
+// A node whose grant arrives after its own deadline rolls it back, so its counter is no vote. The
+// other nodes' leases end later here, because they got the acquire only when it was resent.
+func TestLateGrantsCounterIsIgnored(t *testing.T) {
+	const shortTTL = 600 * time.Millisecond
+	for _, lateCounter := range []string{"4", "100"} {
+		timeline.Run(t, func(w *sim.World) {
+			f := newFixture(w)
+			_, locker := f.newClient("A")
+			late, ahead, behind := f.nodes[0], f.nodes[1:3], f.nodes[3]
+			late.Set(counterKey, lateCounter, noTTL)
+			for _, n := range ahead {
+				n.Set(counterKey, "4", noTTL)
+			}
+			f.nodes[4].Crash()
+			f.links[0].AddHook(delayAcquires(650 * time.Millisecond))
+			for _, link := range f.links[1:4] {
+				require.NoError(w, link.Ping(ctx).Err()) // A resend needs a connection to replace.
+				link.AddHook(delayAcquires(350 * time.Millisecond))
+				link.AddHook(refuseFirstCommand())
+			}
+
+			lock, err := locker.TryLock(ctx, "order:1", shortTTL)
+			require.NoError(w, err)
+			require.Equal(w, int64(5), lock.Fence())
+			require.Equal(w, "5", behind.Value(counterKey), "the second round was skipped")
+			require.NoError(w, lock.Unlock(ctx))
+		})
+	}
+}
+
+func delayAcquires(d time.Duration) sim.HookFunc {
+	return func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+		if resp.Acquires(sim.Args(cmd)) {
+			time.Sleep(d)
+		}
+		return next(ctx, cmd)
+	}
+}
+
+// refuseFirstCommand replies as a demoted primary does, so the command is resent at once.
+func refuseFirstCommand() sim.HookFunc {
+	refused := false
+	return func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+		if refused {
+			return next(ctx, cmd)
+		}
+		refused = true
+		return readOnlyReply{}
+	}
+}
+
+type readOnlyReply struct{}
+
+func (readOnlyReply) Error() string { return "READONLY You can't write against a replica." }
+func (readOnlyReply) RedisError()   {}
