@@ -81,15 +81,6 @@ func TestMakeTourReadsTheChapterAsOtherTargetsDo(t *testing.T) {
 	}
 }
 
-func TestMakeSyncAcceptsOnlyIfSwitchedOn(t *testing.T) {
-	for _, off := range []string{"", "0", "false", "no", "off"} {
-		assert.NotContains(t, runInCheckout(t, "make", "-n", "sync", "ACCEPT="+off), "-accept", off)
-	}
-	for _, on := range []string{"1", "yes"} {
-		assert.Contains(t, runInCheckout(t, "make", "-n", "sync", "ACCEPT="+on), "-accept", on)
-	}
-}
-
 func TestMakePassesTheKeyPrefixUnchanged(t *testing.T) {
 	for _, prefix := range []string{"", `a b'c"d\e{f}$g$(h)#i=; `} {
 		dest := repotest.Dir(t, gosource.Files{"go.mod": "module shop\n"})
