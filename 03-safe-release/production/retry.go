@@ -117,6 +117,8 @@ type errorClass struct {
 // classify interprets a non-nil error from go-redis.
 func classify(err error) errorClass {
 	switch {
+	case isPanic(err):
+		return errorClass{mayHaveRun: true}
 	case redis.IsReadOnlyError(err): // the server has become a replica
 		return errorClass{retryable: true, staleConn: true}
 	case isProxyReply(err): // the proxy may have forwarded the command
