@@ -1,0 +1,61 @@
+package lockcore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// Fail to compile before go-redis v9.24, which added this type. In v9.16 to v9.23, two callers can
+// share a connection and read each other's replies. Earlier versions ignore NoRetry.
+var _ *redis.MultiDBClient
+
+// CheckClient rejects a client that can admit two holders. It sends nothing. It cannot see through
+// a wrapper, or foresee a Ring's SetAddrs.
+func CheckClient(rdb redis.UniversalClient) error {
+	if IsNil(rdb) {
+		return errors.New("no Redis client")
+	}
+	switch rdb := rdb.(type) {
+	case *redis.Ring:
+		// Options has the initial shards, and Len counts those that are up now.
+		if len(rdb.Options().Addrs) != 1 || rdb.Len() > 1 {
+			return switchesServersError("a Ring without a single fixed shard")
+		}
+	case *redis.MultiDBClient:
+		return switchesServersError("a MultiDBClient")
+	case *redis.AutoPipeliner:
+		// With a ClusterClient, it can report a failure to connect for a command that it has sent.
+		if !wrapsPlainClient(rdb) {
+			return errors.New("auto-pipelining on a ClusterClient or a MultiDBClient is unsafe: " +
+				"use a Client, or a ClusterClient without auto-pipelining")
+		}
+	}
+	return nil
+}
+
+func switchesServersError(client string) error {
+	return fmt.Errorf("%s is unsafe, because it moves keys to another server when one fails: "+
+		"use a Client or a ClusterClient", client)
+}
+
+// wrapsPlainClient reports whether the pipeliner belongs to a redis.Client. go-redis has no getter
+// for that, but the others fail this Watch: a ClusterClient needs a key, and a MultiDBClient checks
+// the context.
+func wrapsPlainClient(pipeliner *redis.AutoPipeliner) bool {
+	cancelled, cancel := context.WithCancel(context.Background())
+	cancel()
+	return pipeliner.Watch(cancelled, func(*redis.Tx) error { return nil }) == nil
+}
+
+// IsNil reports whether rdb is nil or holds a nil pointer.
+func IsNil(rdb redis.UniversalClient) bool {
+	if rdb == nil {
+		return true
+	}
+	v := reflect.ValueOf(rdb)
+	return v.Kind() == reflect.Pointer && v.IsNil()
+}

@@ -1,0 +1,128 @@
+package lockcore
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+)
+
+// A Lease manages one acquisition's key on one Redis and tracks its validity.
+// Only releases may run concurrently, and only with each other.
+type Lease struct {
+	// These fields start as those of a plain SET NX lock. Other locks replace some of them.
+
+	AcquireRequest *Request              // replies with the holder's PTTL if the lock is busy
+	ParseGrant     func(reply any) error // checks any other reply to it, which may be too late
+	ExtendScript   string                // takes the key, the token and the TTL
+	ReleaseRequest *Request              // reused, so that it remembers an unknown outcome
+
+	// SendRelease sends ReleaseRequest and interprets the reply. Its calls do not overlap.
+	SendRelease func(context.Context) error
+
+	// OnOrphan is called, perhaps repeatedly, when the lease is over but its token may remain.
+	OnOrphan func()
+
+	server *Server
+	call   *Call
+	token  string
+
+	valid    Validity
+	onChange func(Validity) // nil until Watch is called
+
+	// maxTrustedTTL is the shortest TTL of any renewal with an unknown outcome. Such a renewal can
+	// still be executed at any time, overwriting a longer TTL that Redis has confirmed since.
+	maxTrustedTTL time.Duration
+
+	releaseSem     chan struct{} // guards the next two; unlike a mutex, waiting can time out
+	releaseSettled bool          // Redis has replied to the release
+	releaseErr     error         // the result, once settled
+
+	inBackground atomic.Bool   // releaseInBackground is running
+	rollbackDone chan struct{} // closed when the rollback has ended; nil if there is none
+}
+
+// NewLease returns a lease with a new token, for one attempt of a call.
+func (s *Server) NewLease(call *Call) (*Lease, error) {
+	token, err := call.Options.NewToken()
+	if err != nil {
+		return nil, err
+	}
+	return s.NewLeaseWithToken(call, token), nil
+}
+
+// NewLeaseWithToken is for leases on several servers, which share a token.
+func (s *Server) NewLeaseWithToken(call *Call, token string) *Lease {
+	l := &Lease{
+		ParseGrant:    parseGrant,
+		ExtendScript:  extendScript,
+		OnOrphan:      func() {},
+		server:        s,
+		call:          call,
+		token:         token,
+		maxTrustedTTL: Unlimited,
+		releaseSem:    make(chan struct{}, 1),
+	}
+	keys := []string{call.Key}
+	l.AcquireRequest = l.NewRequest(acquireScript, keys, token, call.TTL.Milliseconds())
+	l.ReleaseRequest = l.NewRequest(ReleaseScript, keys, token)
+	l.SendRelease = l.sendRelease
+	return l
+}
+
+// NewRequest returns a request for the lease's server.
+func (l *Lease) NewRequest(script string, keys []string, args ...any) *Request {
+	req := NewRequest(l.server.Client, script, keys, args...)
+	req.blocking = l.call.Options.Blocking
+	return req
+}
+
+// Token returns the value that identifies the acquisition.
+func (l *Lease) Token() string { return l.token }
+
+// Validity returns the lease's current validity.
+func (l *Lease) Validity() Validity { return l.valid }
+
+// Watch calls onChange with the lease's validity, now and whenever it changes.
+func (l *Lease) Watch(onChange func(Validity)) {
+	l.onChange = onChange
+	onChange(l.valid)
+}
+
+func (l *Lease) setValidity(v Validity) {
+	l.valid = v
+	if l.onChange != nil {
+		l.onChange(v)
+	}
+}
+
+// Renew resets the key's TTL if the key still holds the token.
+func (l *Lease) Renew(ctx context.Context, ttl time.Duration) error {
+	opts := l.call.Options
+
+	// Redis may execute the command without our hearing of it, so an earlier deadline applies
+	// before the command is sent. A later one applies only when Redis confirms it.
+	requested := opts.NewValidity(time.Now(), ttl)
+	if requested.Deadline().Before(l.valid.Deadline()) {
+		l.setValidity(requested)
+	}
+
+	req := l.NewRequest(l.ExtendScript, []string{l.call.Key}, l.token, ttl.Milliseconds())
+	reply, err := req.Send(ctx) // no backoff: the watchdog schedules the retries
+	if err == nil {
+		err = ParseStatusReply(reply)
+	}
+	if req.MayHaveRun || IsUnknownOutcome(err) {
+		l.maxTrustedTTL = min(l.maxTrustedTTL, ttl)
+	}
+
+	switch {
+	case err == nil:
+		l.setValidity(opts.NewValidity(req.SentAt, min(ttl, l.maxTrustedTTL)))
+	case errors.Is(err, ErrNotHeld):
+		lost := opts.NewValidity(time.Now(), 0)
+		lost.LossErr = err
+		l.setValidity(lost)
+	}
+	return err
+}

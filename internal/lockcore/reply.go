@@ -1,0 +1,63 @@
+package lockcore
+
+import (
+	"errors"
+	"fmt"
+	"time"
+)
+
+// Replies of the scripts that act only if the key holds the caller's token.
+const (
+	ReplyOK          int64 = 1
+	ReplyNoKey       int64 = 0
+	ReplyOtherHolder int64 = -1
+)
+
+// parseBusyReply returns a HeldError if the reply to an acquire says that the lock is busy.
+func parseBusyReply(reply any) error {
+	pttl, isBusy := reply.(int64)
+	if !isBusy {
+		return nil
+	}
+	// PTTL rounds down, so add 1. That also turns -1, for no expiry, into 0, for unknown.
+	return HeldError{Remaining: time.Duration(pttl+1) * time.Millisecond}
+}
+
+// parseGrant checks any other reply to acquireScript.
+func parseGrant(reply any) error {
+	if reply != "OK" {
+		return UnexpectedReply(reply)
+	}
+	return nil
+}
+
+// ParseStatusReply converts the reply of a script that compares the token into an error.
+func ParseStatusReply(reply any) error {
+	switch reply {
+	case ReplyOK:
+		return nil
+	case ReplyNoKey:
+		return ErrExpired
+	case ReplyOtherHolder:
+		return ErrStolen
+	default:
+		return UnexpectedReply(reply)
+	}
+}
+
+// ParseReleaseReply is like ParseStatusReply, but allows for an earlier release that may have been
+// executed. Before the lease's deadline, a missing token is then ambiguous: that release may have
+// removed it, but so may a restart or an eviction, which also admits another client.
+func ParseReleaseReply(reply any, mayHaveRun bool, deadline time.Time) error {
+	err := ParseStatusReply(reply)
+	if errors.Is(err, ErrNotHeld) && mayHaveRun && InFuture(deadline) {
+		return ErrReleaseUnconfirmed
+	}
+	return err
+}
+
+// UnexpectedReply reports a reply that no script returns. A proxy or a hook may have replaced the
+// real one, so the outcome is unknown.
+func UnexpectedReply(reply any) error {
+	return unknownOutcomeError{fmt.Errorf("unexpected reply %#v", reply)}
+}
