@@ -20,7 +20,7 @@ func Check(r *repo.Repo, ch repo.Chapter, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	baseline, err := testWith(r, ch, ch.Code, testPackages(ch))
+	baseline, err := testWith(r, nil, testPackages(ch, mutations...))
 	if err != nil {
 		return err
 	}
@@ -45,13 +45,13 @@ func Check(r *repo.Repo, ch repo.Chapter, out io.Writer) error {
 }
 
 func (m Mutation) check(r *repo.Repo, ch repo.Chapter) error {
-	mutant, err := m.Apply(ch.Code)
+	mutant, err := m.mutate(r)
 	if err != nil {
 		return err
 	}
 	// Only the listed tests run. A mutated lock can race, so the others' results vary.
-	selection := append(testPackages(ch), gotest.RunFlag(m.Fails...))
-	result, err := testWith(r, ch, mutant.Code, selection)
+	selection := append(testPackages(ch, m), gotest.RunFlag(m.Fails...))
+	result, err := testWith(r, m.overlay(mutant), selection)
 	if err != nil {
 		return err
 	}
@@ -70,14 +70,14 @@ func Show(r *repo.Repo, ch repo.Chapter, n int, out io.Writer, pen term.Pen) err
 			ch.Number, len(mutations))
 	}
 	m := mutations[n-1]
-	mutant, err := m.Apply(ch.Code)
+	mutant, err := m.mutate(r)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(out, pen.Bold(m.Decl+" in "+ch.CodeDir+"/"+mutant.File))
+	fmt.Fprintln(out, pen.Bold(m.Decl+" in "+m.Dir+"/"+mutant.File))
 	textdiff.Print(out, mutant.Diff, pen)
 
-	result, err := testWith(r, ch, mutant.Code, oneTest(r, ch, m.Fails[0]))
+	result, err := testWith(r, m.overlay(mutant), oneTest(r, ch, m))
 	if err != nil {
 		return err
 	}

@@ -70,7 +70,9 @@ func TestCheckAndShow(t *testing.T) {
 	assert.Regexp(t, `(?s)\+func Two\(\) int { return 3 }.*FAIL: TestTwo.*Two is wrong`, out.String())
 	assert.ErrorContains(t, Show(r, ch, 6, &out, term.NoColour), "has mutations 1 to 5")
 
-	ch.Code["lock.go"] = strings.Replace(ch.Code["lock.go"], "return 2", "return 22", 1)
+	code := repotest.ReadFile(t, r.Path("01-one/lock.go"))
+	broken := strings.Replace(code, "return 2", "return 22", 1)
+	require.NoError(t, gosource.Files{"01-one/lock.go": broken}.Write(r.Root))
 	assert.ErrorContains(t, Check(r, ch, &out), "fails even without a mutation")
 }
 
@@ -97,7 +99,7 @@ func TestPanics(t *testing.T) { if Two() != 2 { panic(Two()) } }
 
 func TestGoCommandErrorIsNotATestFailure(t *testing.T) {
 	r := repotest.New(t, gosource.Files{"go.mod": "module x\n\nno such directive\n"})
-	_, err := testWith(r, r.Chapters[0], r.Chapters[0].Code, testPackages(r.Chapters[0]))
+	_, err := testWith(r, nil, testPackages(r.Chapters[0]))
 	assert.ErrorContains(t, err, "go test did not start:\ngo: errors parsing go.mod")
 }
 
@@ -108,7 +110,7 @@ func TestOnlyTheNeededTestsAreCompiled(t *testing.T) {
 		"01-one/production/contract_test.go": "package one_test\nfunc TestContract() {}\n",
 	})
 	compiled := func(test string) []string {
-		args := oneTest(r, r.Chapters[0], test)
+		args := oneTest(r, r.Chapters[0], Mutation{Dir: "01-one/production", Fails: []string{test}})
 		return args[:len(args)-1] // without -run
 	}
 	assert.Equal(t, []string{"./01-one/production/lock_test.go"}, compiled("TestUnlock"))

@@ -5,9 +5,9 @@
 package mutation
 
 import (
+	"cmp"
 	"fmt"
 	"go/format"
-	"maps"
 	"regexp"
 	"strings"
 
@@ -19,22 +19,24 @@ import (
 // Mutation is a deliberate bug that a chapter's own tests must catch. A chapter lists its mutations
 // in that lock's testdata/mutations.txt, one paragraph each:
 //
-//	in Lock.Unlock
+//	in Hold.release
+//	package internal/lockcore
 //	- context.WithoutCancel(ctx)
 //	+ ctx
 //	fails TestUnlockAfterCancel
 //	effect Unlock sends nothing, and the key stays until it expires.
 type Mutation struct {
 	Decl     string   // the declaration to change
+	Dir      string   // of its package; the default is the chapter's lock
 	Old, New []string // whole or partial lines, without indentation; no New deletes Old
 	Fails    []string // tests or subtests that must fail, the most instructive first
 	Effect   string
 }
 
-// Mutant is a package with a mutation applied.
+// Mutant is a file with a mutation applied.
 type Mutant struct {
-	Code gosource.Files
-	File string // the file that changed
+	File string
+	Text string
 	Diff string // the changed lines, with a little context
 }
 
@@ -43,7 +45,7 @@ func listFile(ch repo.Chapter) string { return ch.CodeDir + "/testdata/mutations
 // List reads a chapter's mutations.
 func List(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
 	required := []string{"in", "-", "fails", "effect"}
-	entries, err := readEntries(r, listFile(ch), required, []string{"+"})
+	entries, err := readEntries(r, listFile(ch), required, []string{"+", "package"})
 	if err != nil {
 		return nil, err
 	}
@@ -51,6 +53,7 @@ func List(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
 	for _, e := range entries {
 		mutations = append(mutations, Mutation{
 			Decl:   e.text("in"),
+			Dir:    cmp.Or(e.text("package"), ch.CodeDir),
 			Old:    e["-"],
 			New:    e["+"],
 			Fails:  strings.Fields(e.text("fails")),
@@ -60,7 +63,16 @@ func List(r *repo.Repo, ch repo.Chapter) ([]Mutation, error) {
 	return mutations, nil
 }
 
-// Apply returns a mutated copy of code. The old text must occur exactly once in the declaration.
+// mutate reads the mutation's package, and applies the mutation.
+func (m Mutation) mutate(r *repo.Repo) (Mutant, error) {
+	code, err := gosource.ReadPackage(r.Path(m.Dir))
+	if err != nil {
+		return Mutant{}, err
+	}
+	return m.Apply(code)
+}
+
+// Apply mutates a copy of one file of code. The old text must occur exactly once in the declaration.
 func (m Mutation) Apply(code gosource.Files) (Mutant, error) {
 	decl, err := code.Find(m.Decl)
 	if err != nil {
@@ -79,13 +91,8 @@ func (m Mutation) Apply(code gosource.Files) (Mutant, error) {
 		return Mutant{}, fmt.Errorf("mutated %s is not valid Go: %w", m.Decl, err)
 	}
 
-	mutated := maps.Clone(code)
-	mutated[decl.File] = string(formatted)
-	return Mutant{
-		Code: mutated,
-		File: decl.File,
-		Diff: textdiff.Compact(decl.FileText, mutated[decl.File]),
-	}, nil
+	mutated := string(formatted)
+	return Mutant{File: decl.File, Text: mutated, Diff: textdiff.Compact(decl.FileText, mutated)}, nil
 }
 
 // oldPattern matches the old text at any indentation.

@@ -36,7 +36,7 @@ func TestApply(t *testing.T) {
 			m := Mutation{Decl: tc.decl, Old: gosource.Lines(tc.old), New: gosource.Lines(tc.new)}
 			mutant, err := m.Apply(sampleLock)
 			require.NoError(t, err)
-			assert.Contains(t, mutant.Code[mutant.File], tc.want)
+			assert.Contains(t, mutant.Text, tc.want)
 			assert.NotContains(t, sampleLock[mutant.File], tc.want, "the original is unchanged")
 		})
 	}
@@ -60,7 +60,7 @@ func TestList(t *testing.T) {
 	got, err := List(r, r.Chapters[0])
 	require.NoError(t, err)
 	assert.Equal(t, []Mutation{{
-		Decl: "New", Old: []string{"1"}, New: []string{"2"},
+		Decl: "New", Dir: "01-one", Old: []string{"1"}, New: []string{"2"},
 		Fails: []string{"TestA", "TestB/c"}, Effect: "It fails.",
 	}}, got)
 
@@ -84,7 +84,7 @@ func TestEveryListedMutationApplies(t *testing.T) {
 		require.NoError(t, err)
 		assert.GreaterOrEqual(t, len(mutations), 3, "list more mutations in %s", listFile(ch))
 		for i, m := range mutations {
-			_, err := m.Apply(ch.Code)
+			_, err := m.mutate(r)
 			assert.NoError(t, err, "%s, mutation %d", ch.Dir, i+1)
 			assert.Empty(t, term.TooWide(term.Wrap(m.Effect, "")))
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"example.com/redislock/internal/term"
@@ -13,17 +14,20 @@ import (
 	"example.com/redislock/internal/tools/repo"
 )
 
-// testWith runs go test with the arguments that select tests, as if the chapter's package consisted
-// of code.
-func testWith(
-	r *repo.Repo, ch repo.Chapter, code gosource.Files, selection []string,
-) (gotest.Result, error) {
+// overlay returns the mutated file under its path in the repository.
+func (m Mutation) overlay(mutant Mutant) gosource.Files {
+	return gosource.Files{m.Dir + "/" + mutant.File: mutant.Text}
+}
+
+// testWith runs go test with the arguments that select tests, as if the changed files replaced
+// those of the repository.
+func testWith(r *repo.Repo, changed gosource.Files, selection []string) (gotest.Result, error) {
 	dir, err := os.MkdirTemp("", "redislock-overlay-")
 	if err != nil {
 		return gotest.Result{}, err
 	}
 	defer os.RemoveAll(dir)
-	overlay, err := writeOverlay(dir, r, ch, code)
+	overlay, err := writeOverlay(dir, r, changed)
 	if err != nil {
 		return gotest.Result{}, err
 	}
@@ -42,25 +46,33 @@ func testWith(
 		}
 		return gotest.Result{}, fmt.Errorf("go test did not start:\n%s", result.Output)
 	}
-	result.Output = strings.ReplaceAll(result.Output, dir+string(filepath.Separator), ch.CodeDir+"/")
+	result.Output = strings.ReplaceAll(result.Output, dir+string(filepath.Separator), "")
 	return result, nil
 }
 
-// testPackages returns the packages with the lock's tests and the chapter's scenarios.
-func testPackages(ch repo.Chapter) []string {
-	return []string{"./" + ch.CodeDir, "./" + ch.Dir}
+// testPackages returns the packages with the lock's tests, the chapter's scenarios and the tests of
+// the mutated code.
+func testPackages(ch repo.Chapter, mutations ...Mutation) []string {
+	packages := []string{"./" + ch.CodeDir, "./" + ch.Dir}
+	for _, m := range mutations {
+		if !slices.Contains(packages, "./"+m.Dir) {
+			packages = append(packages, "./"+m.Dir)
+		}
+	}
+	return packages
 }
 
-// oneTest selects a test. Compiling is the slow part, so it selects no more code than that needs.
-func oneTest(r *repo.Repo, ch repo.Chapter, test string) []string {
-	lockPackage, scenarioPackage := "./"+ch.CodeDir, "./"+ch.Dir
+// oneTest selects a mutation's first test. Compiling is the slow part, so it selects no more code
+// than that needs.
+func oneTest(r *repo.Repo, ch repo.Chapter, m Mutation) []string {
+	lockPackage, test := "./"+ch.CodeDir, m.Fails[0]
 	run := gotest.RunFlag(test)
 	files, _ := gosource.ReadTests(r.Path(ch.CodeDir)) // go test reports the error
 	topLevel, _, _ := strings.Cut(test, "/")
 	decl, err := files.Find(topLevel)
 	switch {
 	case err != nil:
-		return []string{lockPackage, scenarioPackage, run}
+		return append(testPackages(ch, m), run)
 	case decl.File == standaloneTests:
 		return []string{lockPackage + "/" + standaloneTests, run}
 	default:
@@ -71,17 +83,14 @@ func oneTest(r *repo.Repo, ch repo.Chapter, test string) []string {
 // standaloneTests compiles without the package's other tests, because people copy it.
 const standaloneTests = "lock_test.go"
 
-// writeOverlay writes code into dir and returns the path of a file for the -overlay flag.
-func writeOverlay(dir string, r *repo.Repo, ch repo.Chapter, code gosource.Files) (string, error) {
-	if err := code.Write(dir); err != nil {
+// writeOverlay writes files into dir and returns the path of a file for the -overlay flag.
+func writeOverlay(dir string, r *repo.Repo, files gosource.Files) (string, error) {
+	if err := files.Write(dir); err != nil {
 		return "", err
 	}
 	replace := map[string]string{}
-	for name := range ch.Code {
-		replace[r.Path(ch.CodeDir+"/"+name)] = "" // an empty path hides the file
-	}
-	for name := range code {
-		replace[r.Path(ch.CodeDir+"/"+name)] = filepath.Join(dir, name)
+	for name := range files {
+		replace[r.Path(name)] = filepath.Join(dir, name)
 	}
 	config, err := json.Marshal(map[string]map[string]string{"Replace": replace})
 	if err != nil {
