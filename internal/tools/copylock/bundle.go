@@ -48,13 +48,16 @@ func newBundle(r *repo.Repo, dir string, code gosource.Files, packageName string
 	return &bundle{files: files, sourceDir: dir, packageName: packageName}, nil
 }
 
-// isCode reports whether name is a Go file other than a test.
+// isCode reports whether name is a Go file, but neither a test nor part of the shared test suite.
 func isCode(name string) bool {
-	return strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go")
+	isTest := strings.HasSuffix(name, "_test.go") || path.Dir(name) == repo.CoreDir+"/coretest"
+	return path.Ext(name) == ".go" && !isTest
 }
 
-// isLockCode reports whether name is a Go file, but neither a test nor part of the monitor.
-func isLockCode(name string) bool { return isCode(name) && path.Dir(name) == "." }
+// isLockCode is like isCode, but leaves out the monitor.
+func isLockCode(name string) bool {
+	return isCode(name) && (path.Dir(name) == "." || inCore(name))
+}
 
 // lockDecls returns the declarations in a lock's code. It skips files with syntax errors.
 func lockDecls(files gosource.Files) (all []gosource.Decl) {

@@ -102,7 +102,7 @@ func TestFirstCopy(t *testing.T) {
 	assert.NoFileExists(t, f.path("scenarios_test.go"))
 	assert.Equal(t, "MIT License\n", f.read("LICENSE.redislock"))
 	assert.Equal(t, "the user's licence", f.read("LICENSE"))
-	assert.Contains(t, out, "  go mod tidy\n  go test ./internal/lock\n")
+	assert.Contains(t, out, "  go mod tidy\n  go test ./internal/lock/...\n")
 }
 
 func TestDefaultPackageName(t *testing.T) {

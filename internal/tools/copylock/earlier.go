@@ -31,6 +31,11 @@ func findEarlierLock(p *plan) earlierLock {
 	}
 	files := p.dest.goFiles()
 	maps.DeleteFunc(files, func(name, _ string) bool { return !slices.Contains(displaced, name) })
+	for _, name := range p.existing {
+		if inCore(name) {
+			files[name], _ = gosource.ReadText(p.dest.path(name)) // newPlan has read it.
+		}
+	}
 	e := earlierLock{code: joinCode(files)}
 
 	edited := slices.Concat(p.toBackUp, p.conflicting)
@@ -84,9 +89,9 @@ func libraryLock(goMod *modfile.File) earlierLock {
 	return earlierLock{}
 }
 
-// keyDefinition matches a prefix, such as `counterPrefix = "fence:"`, or the method redisKey. It
+// keyDefinition matches a prefix, such as `counterPrefix = "fence:"`, or the method RedisKey. It
 // captures the name.
-var keyDefinition = regexp.MustCompile(`(\b[a-z]+Prefix|\) redisKey)(?: = ".*|\([^}]*\})`)
+var keyDefinition = regexp.MustCompile(`(\b[a-z]+Prefix|\) RedisKey)(?: = ".*|\([^}]*\})`)
 
 // sameKeyDefinitions reports whether two locks agree on each key that both have. Even unedited
 // copies can disagree, if one came from an edited repository.
@@ -105,6 +110,9 @@ func sameKeyDefinitions(oldCode, newCode string) bool {
 
 var alignment = regexp.MustCompile(` +`)
 
+// toCoreNames lets a copy without the shared core be compared with one that has it.
+var toCoreNames = strings.NewReplacer("redisKey", "RedisKey", "l.opts.keyPrefix", "o.KeyPrefix")
+
 // joinCode returns the lock's code without gofmt's alignment.
 func joinCode(files gosource.Files) (code string) {
 	for name, text := range files {
@@ -112,5 +120,5 @@ func joinCode(files gosource.Files) (code string) {
 			code += alignment.ReplaceAllString(text, " ")
 		}
 	}
-	return code
+	return toCoreNames.Replace(code)
 }

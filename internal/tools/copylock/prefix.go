@@ -50,13 +50,16 @@ const stringLiteral = `"(?:[^"\\]|\\.)*"` + "|`[^`]*`"
 var keyStatement = regexp.MustCompile(
 	`(?m)^\s*key(?:, token)? := (?:(` + stringLiteral + `) *\+ *)?name *(?:,|//|$)`)
 
+var prefixField = regexp.MustCompile(`[kK]eyPrefix: *(` + stringLiteral + `),`)
+
 // prefixPatterns capture the prefix in the functions that can define it.
 var prefixPatterns = map[string]*regexp.Regexp{
 	// lock.go
 	"Do":      keyStatement,
 	"TryLock": keyStatement,
 	// A production lock
-	"defaultOptions": regexp.MustCompile(`keyPrefix: *(` + stringLiteral + `),`),
+	"DefaultOptions": prefixField,
+	"defaultOptions": prefixField, // in a copy without the shared core
 }
 
 // readPrefix returns the key prefix of the lock among files, even if it was copied by hand.

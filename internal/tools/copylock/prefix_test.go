@@ -17,7 +17,10 @@ import (
 // assertPrefix checks the prefix in the copy's code, in its tests and in what was printed.
 func (f *fixture) assertPrefix(prefix, out string) {
 	f.t.Helper()
-	if exists(f.path("options.go")) {
+	if core := "internal/lockcore/options.go"; exists(f.path(core)) {
+		assert.Contains(f.t, f.read(core), "KeyPrefix:    "+strconv.Quote(prefix)+",")
+		assert.Contains(f.t, f.read(smokeFile), strconv.Quote(prefix+"smoke-test"))
+	} else if exists(f.path("options.go")) {
 		assert.Contains(f.t, f.read("options.go"), "keyPrefix:  "+strconv.Quote(prefix)+",")
 		assert.Contains(f.t, f.read(smokeFile), strconv.Quote(prefix+"smoke-test"))
 	} else {
@@ -99,9 +102,9 @@ func TestEditedPrefixIsKept(t *testing.T) {
 func TestEditedPrefixIsKeptInAFileThatHasChangedSince(t *testing.T) {
 	for _, occurrences := range []int{1, -1} { // with and without the comment that quotes it
 		f := newRealFixture(t)
-		f.mustLift(Options{Lock: "fair", KeyPrefix: new("a:")})
+		f.mustLift(Options{Lock: "03", KeyPrefix: new("a:")})
 		f.write("options.go", strings.Replace(f.read("options.go"), `"a:"`, `"b:"`, occurrences))
-		f.assertPrefix("b:", f.mustLift(Options{Lock: "03", Force: true}))
+		f.assertPrefix("b:", f.mustLift(Options{Lock: "fair", Force: true}))
 	}
 }
 

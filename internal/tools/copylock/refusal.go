@@ -46,7 +46,7 @@ func refusal(p *plan, earlier earlierLock, opts Options) error {
 
 func (p *plan) whyForce() (message string) {
 	if len(p.existing) > 0 {
-		message += "These files already exist in " + p.dest.path(".") + ":\n" + fileList(p.existing)
+		message += "These files already exist in " + p.dest.path(".") + ":\n" + briefList(p.existing)
 	}
 	if len(p.toBackUp) > 0 {
 		message += "You may have written or edited:\n" + fileList(p.toBackUp)

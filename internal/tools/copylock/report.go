@@ -3,17 +3,32 @@ package copylock
 import (
 	"fmt"
 	"io"
+	"path"
+	"slices"
 	"strings"
 
 	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/tools/repo"
 )
 
 func fileList(names []string) string { return term.Wrap(strings.Join(names, ", "), "  ") }
 
+// briefList is like fileList, but names only the directory of the shared code.
+func briefList(names []string) string {
+	var brief []string
+	for _, name := range names {
+		if inCore(name) {
+			name = repo.CoreDir + "/"
+		}
+		brief = append(brief, name)
+	}
+	return fileList(slices.Compact(brief))
+}
+
 func printChanges(out io.Writer, p *plan) {
 	b := p.bundle
 	fmt.Fprintf(out, "Copied %s to %s as package %s:\n%s",
-		b.sourceDir, p.dest.path("."), b.packageName, fileList(b.files.Names()))
+		b.sourceDir, p.dest.path("."), b.packageName, briefList(b.files.Names()))
 	fmt.Fprintf(out, "Commit them, and %s beside them: an update needs it.\n",
 		manifestFile)
 	if len(p.existing) > 0 {
@@ -56,7 +71,7 @@ func printNextSteps(out io.Writer, dest destination, b *bundle) {
 	for _, command := range setupCommands(dest.moduleRoot) {
 		fmt.Fprintln(out, "  "+command)
 	}
-	fmt.Fprintf(out, "  go test ./%s\n  go vet ./...\n\n", dest.relative)
+	fmt.Fprintf(out, "  go test ./%s\n  go vet ./...\n\n", path.Join(dest.relative, "..."))
 	fmt.Fprintln(out, `"go mod tidy" can raise your go line, so check that afterwards.`)
 	if !goLineAtLeast(dest.goMod, "1.25") {
 		fmt.Fprintln(out, `The tests are left out if "go version" prints 1.24. The lock still builds.`)

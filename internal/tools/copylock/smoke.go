@@ -41,7 +41,7 @@ func (b *bundle) addSmokeTest(r *repo.Repo, dest destination, constructor gosour
 options suit a lock. Read %s/README.md before you deploy.
 `, addr, dest.relative, smokeFile, b.sourceDir)
 
-	_, hasWatchdog := b.files["watchdog.go"]
+	hasWatchdog := strings.Contains(b.files["lock.go"], "func (lock *Lock) Extend(")
 	var text strings.Builder
 	err = smokeTemplate.Execute(&text, map[string]any{
 		"Package":     b.packageName,

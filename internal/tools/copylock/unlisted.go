@@ -8,16 +8,20 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/tools/gosource"
+	"example.com/redislock/internal/tools/repo"
 )
 
 // unlistedFiles returns the Go files of an earlier copy that has no manifest, because it was made
 // by hand or its manifest was not committed. Left in place, they would not compile.
 func (p *plan) unlistedFiles() (names []string) {
 	listedDirs := dirsOf(p.previous.names())
-	for _, dir := range dirsOf(p.bundle.files.Names()) {
+	files := os.DirFS(p.dest.path("."))
+	corePackages, _ := fs.Glob(files, repo.CoreDir+"/*") // The new lock may import fewer.
+	dirs := append(dirsOf(p.bundle.files.Names()), repo.CoreDir)
+	for _, dir := range append(dirs, corePackages...) {
 		// Where the manifest lists the copy, any other file is the user's, whatever its header.
 		listed := slices.Contains(listedDirs, dir)
-		candidates, _ := fs.Glob(os.DirFS(p.dest.path(".")), path.Join(dir, "*.go"))
+		candidates, _ := fs.Glob(files, path.Join(dir, "*.go"))
 		for _, name := range candidates {
 			text, _ := gosource.ReadText(p.dest.path(name)) // An unreadable file stays.
 			statesOrigin := strings.Contains(text, "// "+originPrefix)

@@ -1,0 +1,65 @@
+package copylock
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.com/redislock/internal/tools/gosource"
+	"example.com/redislock/internal/tools/repo"
+)
+
+// coreImport matches the import of a package of the shared code, and captures its directory.
+var coreImport = regexp.MustCompile(
+	`"` + regexp.QuoteMeta(repo.ModulePath) + `/(` + repo.CoreDir + `[\w/]*)"`)
+
+// addCore adds the shared packages that the lock and its tests import, with their own tests. Each
+// copy of a lock gets its own, in the same directory below DEST as in this repository.
+func (b *bundle) addCore(r *repo.Repo, dest destination) error {
+	var added []string
+	for missing := importedDirs(b.files); len(missing) > 0; {
+		dir := missing[0]
+		missing = missing[1:]
+		if slices.Contains(added, dir) {
+			continue
+		}
+		files, err := readWithTests(r.Path(dir))
+		if err != nil {
+			return err
+		}
+		header := "// " + origin(r, dir, files.Names()) + "\n\n"
+		for name, text := range files {
+			b.files[dir+"/"+name] = header + text
+		}
+		added = append(added, dir)
+		missing = append(missing, importedDirs(files)...)
+	}
+
+	for name, text := range b.files {
+		b.files[name] = coreImport.ReplaceAllString(text, `"`+dest.importPath()+`/$1"`)
+	}
+	return nil
+}
+
+func importedDirs(files gosource.Files) (dirs []string) {
+	for _, text := range files {
+		for _, match := range coreImport.FindAllStringSubmatch(text, -1) {
+			dirs = append(dirs, match[1])
+		}
+	}
+	return dirs
+}
+
+func readWithTests(dir string) (gosource.Files, error) {
+	files, err := gosource.ReadPackage(dir)
+	if err != nil {
+		return nil, err
+	}
+	tests, err := gosource.ReadTests(dir)
+	maps.Copy(files, tests)
+	return files, err
+}
+
+// inCore reports whether a file of a copy belongs to the shared code.
+func inCore(name string) bool { return strings.HasPrefix(name, repo.CoreDir+"/") }
