@@ -16,15 +16,15 @@ var scriptCall = regexp.MustCompile(`redis\.p?call\('(\w+)'`)
 // A script needs some commands only in rare cases, which the tests on real servers may not reach.
 func TestRulesAllowEveryCommandInAScript(t *testing.T) {
 	for dir, furtherRules := range map[string]string{
+		"internal/lockcore":           "",
 		"03-safe-release":             "",
-		"03-safe-release/production":  "",
 		"04-watchdog":                 "",
-		"04-watchdog/production":      "",
+		"03-safe-release/production":  "",
+		"06-redlock/production":       "",
 		"04-watchdog/fair":            FairRules,
 		"05-reentrant":                ReentrantRules,
 		"05-reentrant/production":     ReentrantRules,
 		"06-redlock":                  "",
-		"06-redlock/production":       "",
 		"07-failover-demo":            FencingRules + " " + GuardRules,
 		"07-failover-demo/production": FencingRules + " " + GuardRules,
 	} {

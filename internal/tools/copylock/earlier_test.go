@@ -195,7 +195,7 @@ func TestCopyFromAnEditedRepository(t *testing.T) {
 		{"03", `"lock:"`, `"shop:"`, ""}, // It is kept.
 		{"03", `"lock:"`, `appPrefix`, "<prefix>"},
 		{"03", `keyPrefix:  "lock:",`, ``, "<prefix>"},
-		{"04", `keyPrefix + name`, `keyPrefix + name + ":v2"`, "lock:"},
+		{"04", `KeyPrefix + name`, `KeyPrefix + name + ":v2"`, "lock:"},
 		{"07", `"fence:"`, `"shop:fence:"`, "lock:"},
 		{"fair", `"queue:"`, `"shop:queue:"`, "lock:"},
 		{"fair", `"places:"`, `"shop:places:"`, "lock:"},
