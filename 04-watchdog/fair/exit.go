@@ -1,9 +1,6 @@
 package fair
 
-import (
-	"context"
-	"time"
-)
+import "time"
 
 // timerSlack allows for a timer that fires late.
 const timerSlack = 5 * time.Millisecond
@@ -22,11 +19,8 @@ type exitTime struct {
 }
 
 // newExitTime takes another waiter's latest round trip as its first sample, unless that is 0.
-func newExitTime(ctx context.Context, limit time.Time, roundTrip time.Duration) exitTime {
-	e := exitTime{endOfWait: limit}
-	if deadline, ok := ctx.Deadline(); ok && deadline.Before(limit) {
-		e.endOfWait = deadline
-	}
+func newExitTime(endOfWait time.Time, roundTrip time.Duration) exitTime {
+	e := exitTime{endOfWait: endOfWait}
 	if roundTrip > 0 {
 		e.addSample(roundTrip)
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"example.com/redislock/internal/lockcore"
 )
 
 // subscribers is shared by all Lockers, so that a client needs only one pub/sub connection even if
@@ -25,8 +27,8 @@ type subscriberKey struct {
 }
 
 func newSubscriberKey(l *Locker) subscriberKey {
-	if reflect.ValueOf(l.rdb).Comparable() {
-		return subscriberKey{client: l.rdb}
+	if reflect.ValueOf(l.server.Client).Comparable() {
+		return subscriberKey{client: l.server.Client}
 	}
 	return subscriberKey{locker: l}
 }
@@ -39,11 +41,12 @@ func (r *registry) register(l *Locker, wakeup chan<- struct{}) (*subscriber, str
 	defer r.mu.Unlock()
 	sub, ok := r.byKey[key]
 	if !ok {
-		id, err := randomID()
+		id, err := lockcore.RandomID()
 		if err != nil {
 			return nil, "", err
 		}
-		sub = &subscriber{rdb: l.rdb, key: key, id: id, waiters: make(map[string]chan<- struct{})}
+		waiters := make(map[string]chan<- struct{})
+		sub = &subscriber{rdb: l.server.Client, key: key, id: id, waiters: waiters}
 		r.byKey[key] = sub
 	}
 	return sub, sub.addWaiter(wakeup), nil

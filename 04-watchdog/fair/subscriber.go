@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"example.com/redislock/internal/lockcore"
 )
 
 const (
@@ -45,7 +47,7 @@ type subscriber struct {
 
 // listen subscribes, and delivers wake-ups until the subscription fails or is no longer needed.
 func (s *subscriber) listen() (err error) {
-	defer capturePanic(&err)
+	defer lockcore.CapturePanic(&err)
 
 	ctx, cancel := context.WithTimeout(context.Background(), pubSubTimeout)
 	defer cancel()
@@ -66,7 +68,7 @@ func (s *subscriber) receiveLoop(pubsub *redis.PubSub) error {
 			lastMessage = time.Now()
 			continue
 		}
-		if !isTimeout(err) {
+		if !lockcore.IsTimeout(err) {
 			return err
 		}
 		if err := s.checkHealth(pubsub); err != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"example.com/redislock/internal/lockcore"
 )
 
 const (
@@ -22,6 +24,7 @@ const (
 // waiter that crashes or pauses drops out when the entry expires.
 type waiter struct {
 	locker   *Locker
+	call     *lockcore.Call
 	id       string
 	sub      *subscriber
 	wakeup   <-chan struct{}
@@ -29,101 +32,104 @@ type waiter struct {
 	exit     exitTime
 
 	last        attemptRecord
-	unanswered  []*request // of earlier attempts; Redis may still execute them
-	contended   bool       // some attempt found the lock busy
-	mayBeQueued bool       // the waiter may have a queue entry that it has to remove
-	polled      bool       // the latest wait ended without a wake-up
+	unanswered  []*lockcore.Request // of earlier attempts; Redis may still execute them
+	contended   bool                // some attempt found the lock busy
+	mayBeQueued bool                // the waiter may have a queue entry that it has to remove
+	polled      bool                // the latest wait ended without a wake-up
 }
 
 // An attemptRecord describes a finished attempt.
 type attemptRecord struct {
-	lease *lease
-	req   *request
+	lease *lockcore.Lease
 	stays bool // the waiter had time to stay in the queue
 	err   error
 }
 
-// newWaiter returns a waiter that is not queued yet, and that waits until ctx is done or until the
-// limit. The caller must close it.
-func (l *Locker) newWaiter(ctx context.Context, limit time.Time) (*waiter, error) {
+// newWaiter returns a waiter that is not queued yet. The caller must close it.
+func (l *Locker) newWaiter(call *lockcore.Call) (*waiter, error) {
 	wakeup := make(chan struct{}, 1) // keeps a wake-up that arrives during an attempt
 	sub, id, err := subscribers.register(l, wakeup)
 	if err != nil {
 		return nil, err
 	}
-	entryTTL := pollsPerEntry*min(l.opts.maxBackoff, maxPollInterval) + time.Millisecond
-	exit := newExitTime(ctx, limit, time.Duration(l.roundTrip.Load()))
-	return &waiter{locker: l, id: id, sub: sub, wakeup: wakeup, entryTTL: entryTTL, exit: exit}, nil
+	return &waiter{
+		locker:   l,
+		call:     call,
+		id:       id,
+		sub:      sub,
+		wakeup:   wakeup,
+		entryTTL: pollsPerEntry*min(l.opts.MaxBackoff, maxPollInterval) + time.Millisecond,
+		exit:     newExitTime(call.EndOfWait, time.Duration(l.roundTrip.Load())),
+	}, nil
 }
 
 // attempt tries to acquire the lock once. If the lock is busy, the same command joins the queue or
 // refreshes the waiter's entry, or leaves the queue if the wait is nearly over.
-func (w *waiter) attempt(
-	ctx context.Context, name string, ttl time.Duration, policy retryPolicy,
-) (*Lock, error) {
-	lease, err := w.locker.prepareLease(name)
+func (w *waiter) attempt(ctx context.Context, call *lockcore.Call) (*Lock, error) {
+	lease, err := w.locker.newLease(call)
 	if err != nil {
 		return nil, err
 	}
 	stays := w.exit.allowsStaying(w.last.stays)
-	req := w.newAcquireRequest(lease, ttl, stays)
-	lock, err := w.locker.attempt(ctx, name, ttl, policy, lease, req)
-	if err != nil {
-		w.recordFailure(attemptRecord{lease: lease, req: req, stays: stays, err: err})
+	// If a slot migration blocked the previous attempt, the plain acquire bypasses the queue.
+	if !lockcore.IsSlotMigrating(w.last.err) {
+		lease.AcquireRequest = w.newAcquireRequest(lease, stays)
+	}
+	if err := lease.Acquire(ctx); err != nil {
+		w.recordFailure(attemptRecord{lease: lease, stays: stays, err: err})
 		return nil, err
 	}
 
 	if w.mayBeQueued {
-		// An entry can remain if this attempt bypassed the queue, or an earlier one ran late.
-		lease.dequeueOnRelease(w.id)
+		// An entry can remain if this attempt bypassed the queue, or an earlier one ran late. So
+		// the release removes it.
+		lease.ReleaseRequest.Args = append(lease.ReleaseRequest.Args, w.id)
 		w.mayBeQueued = false
 	}
 	if w.polled {
 		w.sub.missedWakeup.Store(true)
 	}
-	return lock, nil
+	return w.locker.newLock(ctx, call, lease), nil
 }
 
-// newAcquireRequest builds the request for the next attempt. If a slot migration blocked the
-// previous attempt, it bypasses the queue.
-func (w *waiter) newAcquireRequest(l *lease, ttl time.Duration, stays bool) *request {
-	if isSlotMigrating(w.last.err) {
-		return newRequest(l.rdb, acquireScript, []string{l.key}, l.token, ttl.Milliseconds())
-	}
+// newAcquireRequest builds the request for an attempt from the queue.
+func (w *waiter) newAcquireRequest(lease *lockcore.Lease, stays bool) *lockcore.Request {
 	var entryTTL time.Duration
 	if stays {
 		// The entry also expires with the wait, in case the waiter gets no connection to leave.
 		entryTTL = min(w.entryTTL, max(time.Until(w.exit.endOfWait), time.Millisecond))
 	}
-	return newRequest(l.rdb, queuedAcquireScript, queueKeys(l.key),
-		l.token, ttl.Milliseconds(), w.id, entryTTL.Milliseconds())
+	req := newQueueRequest(lease, w.call)
+	req.Args = append(req.Args, w.id, entryTTL.Milliseconds())
+	return req
 }
 
 func (w *waiter) recordFailure(attempt attemptRecord) {
-	if previous := w.last.req; previous != nil && previous.mayHaveRun {
-		w.unanswered = append(w.unanswered, previous)
+	if previous := w.last.lease; previous != nil && previous.AcquireRequest.MayHaveRun {
+		w.unanswered = append(w.unanswered, previous.AcquireRequest)
 	}
 	w.last = attempt
 	isBusy := errors.Is(attempt.err, ErrNotAcquired)
 	if isBusy {
 		w.contended = true
-		roundTrip := time.Since(attempt.req.sentAt)
+		roundTrip := time.Since(attempt.lease.AcquireRequest.SentAt)
 		w.exit.addSample(roundTrip)
 		w.locker.roundTrip.Store(int64(roundTrip))
 	}
 	switch {
 	case isBusy && !attempt.stays && len(w.unanswered) == 0:
 		w.mayBeQueued = false // It has left, and no late attempt can queue it again.
-	case w.contended || isUnknownOutcome(attempt.err):
+	case w.contended || lockcore.IsUnknownOutcome(attempt.err):
 		w.mayBeQueued = true
 	}
 }
 
 // wait blocks until the next attempt is due, at most for maxDelay, and returns the context's
 // error, if any. It never depends on the subscription: a wake-up only shortens the wait.
-func (w *waiter) wait(ctx context.Context, b *backoff, maxDelay time.Duration) error {
-	if !errors.Is(w.last.err, ErrNotAcquired) {
-		return sleep(ctx, min(b.next(), maxDelay))
+func (w *waiter) wait(ctx context.Context, lastErr error, maxDelay time.Duration) error {
+	backoff := w.call.Backoff
+	if !errors.Is(lastErr, ErrNotAcquired) {
+		return lockcore.Sleep(ctx, min(backoff.Next(), maxDelay))
 	}
 	switch remaining := w.exit.remaining(); {
 	case w.last.stays:
@@ -135,12 +141,25 @@ func (w *waiter) wait(ctx context.Context, b *backoff, maxDelay time.Duration) e
 	select {
 	case <-w.wakeup:
 		w.polled = false
-		b.reset() // the whole queue now waits for this waiter, so it retries errors quickly
-	case <-time.After(min(b.nextPoll(remainingTTL(w.last.err)), maxDelay)):
+		backoff.Reset() // the whole queue now waits for this waiter, so it retries errors quickly
+	case <-time.After(min(nextPoll(backoff, lockcore.RemainingTTL(lastErr)), maxDelay)):
 		w.polled = true
 	case <-ctx.Done():
 	}
-	return contextErr(ctx)
+	return lockcore.ContextErr(ctx)
+}
+
+// nextPoll returns the delay before a queued waiter polls again, at the latest when a key with the
+// given remaining TTL expires; 0 means unknown. Polling is only a fallback for a lost wake-up, so
+// the backoff jumps to its maximum. It stays there, so that an outage does not make a long queue
+// send more commands than before.
+func nextPoll(backoff *lockcore.Backoff, remaining time.Duration) time.Duration {
+	backoff.SkipToMaximum()
+	delay := backoff.Next()
+	if remaining <= 0 {
+		return delay
+	}
+	return min(delay, remaining)
 }
 
 // close unregisters the waiter and removes its queue entry, if it may have one.
@@ -151,7 +170,7 @@ func (w *waiter) close(ctx context.Context) {
 	}
 	grace := leaveGrace
 	if !w.contended {
-		grace = unlockGrace // Redis may be down, so do not wait long
+		grace = lockcore.UnlockGrace // Redis may be down, so do not wait long
 	}
 	w.leaveQueue(ctx, grace)
 }
@@ -161,13 +180,14 @@ func (w *waiter) close(ctx context.Context) {
 func (w *waiter) leaveQueue(ctx context.Context, grace time.Duration) {
 	done := make(chan struct{})
 	go func() {
-		w.last.req.inFlight.Wait() // an attempt still in flight would queue the waiter again
+		// An attempt that is still in flight would queue the waiter again.
+		w.last.lease.AcquireRequest.AwaitAbandonedSends()
 		w.dequeueAndRelease(ctx)
 		close(done)
 
 		// An earlier attempt can take until the client's ReadTimeout, so it gets a second pass.
 		for _, req := range w.unanswered {
-			req.inFlight.Wait()
+			req.AwaitAbandonedSends()
 		}
 		if len(w.unanswered) > 0 {
 			w.dequeueAndRelease(ctx)
@@ -182,9 +202,9 @@ func (w *waiter) leaveQueue(ctx context.Context, grace time.Duration) {
 // dequeueAndRelease removes the waiter's entry, and the key if the last attempt has created it.
 // Its retries do not take turns like a rollback's: the entry blocks others now, and expires soon.
 func (w *waiter) dequeueAndRelease(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlockTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockcore.UnlockTimeout)
 	defer cancel()
-	l := w.last.lease
-	req := newRequest(l.rdb, queuedReleaseScript, queueKeys(l.key), l.token, w.id)
-	_, _ = req.doWithRetry(ctx, l.opts.newRetryPolicy()) // best effort: the entry expires anyway
+	lease := w.last.lease
+	req := lease.NewRequest(queuedReleaseScript, queueKeys(w.call.Key), lease.Token(), w.id)
+	_, _ = req.SendWithBackoff(ctx, w.call.Options) // best effort: the entry expires anyway
 }
