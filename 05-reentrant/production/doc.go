@@ -32,30 +32,14 @@
 //
 // # Limits
 //
+// The limits of the shared code apply too: see internal/lockcore and its package renewal.
+//
 //   - A holder that is paused past its deadline can still write afterwards. Only a storage that
 //     checks fencing tokens prevents that.
-//   - After a pause, the lock's own context reports the loss at once, but contexts derived from it
-//     only when a timer has run. A suspend of the machine may stop the monotonic clock, and the
-//     loss is then noticed only when a renewal reaches Redis or the remaining lease has passed.
-//   - A renewal waits for up to a third of the remaining lease, or the request timeout if that is
-//     longer. With a slower Redis or an overloaded process, the holder loses the lock. A short
-//     [WithRenewEvery] shortens that wait.
-//   - A lock that is never released is renewed forever, unless [WithMaxHold] is set.
 //   - A failover to a replica that has not received the key loses the lock. If the replica has
 //     missed an Extend to a longer TTL, the key can expire while the lock's context is still valid.
 //   - Goroutines that share an owner do not exclude each other.
 //   - A nested acquisition's longer TTL stays on the key until the outer lease is renewed.
-//   - An acquire that gets no reply is rolled back when go-redis stops waiting for it, at the
-//     client's ReadTimeout, and that is retried for 20 s. One that reaches Redis after its rollback
-//     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
-//   - A release that times out is retried in the background for about 20 s, while the process runs.
-//     A repeated Unlock waits for the retry in progress, and can time out behind it.
-//   - Those retries take turns, so in an outage some are never sent, and their keys stay.
-//   - Behind a proxy, calls for a dead shard occupy the pool that the other shards need.
-//   - Each connection that has gone silent costs one timeout, so many of them fail a call or lose
-//     the lock.
-//   - A release that is resent, and no longer finds its token, cannot tell whether the lock had
-//     been lost. Unlock then returns [ErrReleaseUnconfirmed], or [ErrNotHeld] after the deadline.
 //   - A delayed duplicate of an acquire that succeeded adds a token that nothing releases. It
 //     blocks other owners until this one neither holds nor acquires the lock for a whole TTL.
 //

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"sync"
+
+	"example.com/redislock/internal/lockcore"
 )
 
 // maxOrphans bounds the number of orphans that an owner remembers.
@@ -28,9 +30,9 @@ type owner struct {
 	idErr error // why no ID could be generated; WithOwner cannot return it
 
 	mu sync.Mutex
-	// orphans are finished leases whose tokens may still be listed. An owner that keeps
+	// orphans are entries of finished leases whose tokens may still be listed. An owner that keeps
 	// re-acquiring the lock would keep such a token alive forever and starve all other clients.
-	orphans []*lease
+	orphans []*entry
 }
 
 type ownerKey struct{}
@@ -45,7 +47,7 @@ func WithOwner(ctx context.Context) context.Context {
 }
 
 func newOwner() *owner {
-	id, err := randomID()
+	id, err := lockcore.RandomID()
 	return &owner{id: id, idErr: err}
 }
 
@@ -59,54 +61,28 @@ func ownerFromContext(ctx context.Context) (*owner, error) {
 	return o, o.idErr
 }
 
-// addOrphan makes the owner's later releases remove the lease's token too.
-func (o *owner) addOrphan(l *lease) {
+// addOrphan makes the owner's later releases remove the entry's token too.
+func (o *owner) addOrphan(e *entry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if slices.Contains(o.orphans, l) {
+	if slices.Contains(o.orphans, e) {
 		return
 	}
 	if len(o.orphans) == maxOrphans {
 		o.orphans = slices.Delete(o.orphans, 0, 1)
 	}
-	o.orphans = append(o.orphans, l)
+	o.orphans = append(o.orphans, e)
 }
 
-// orphanedSiblings returns the orphans, other than l itself, that have the same key as l.
-func (o *owner) orphanedSiblings(l *lease) []*lease {
+// orphanedSiblings returns the orphans, other than e itself, that have the same key as e.
+func (o *owner) orphanedSiblings(e *entry) []*entry {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	var siblings []*lease
+	var siblings []*entry
 	for _, orphan := range o.orphans {
-		if orphan != l && orphan.key == l.key {
+		if orphan != e && orphan.key == e.key {
 			siblings = append(siblings, orphan)
 		}
 	}
 	return siblings
-}
-
-// releaseWithOrphans sends the release for the lease's token and those of its orphaned siblings.
-func (l *lease) releaseWithOrphans(ctx context.Context) (any, error) {
-	orphans := l.owner.orphanedSiblings(l)
-	tokens := []any{l.token}
-	for _, orphan := range orphans {
-		tokens = append(tokens, orphan.token)
-		// Count before sending, because the orphan's Unlock may be retried concurrently.
-		orphan.siblingReleases.Add(1)
-	}
-
-	l.releaseReq.args = tokens
-	reply, err := l.releaseReq.doWithResend(ctx)
-	removed, _ := reply.([]any)
-	for _, orphan := range orphans {
-		if slices.Contains(removed, any(orphan.token)) {
-			orphan.removedBySibling.Store(true)
-		} else if !l.releaseReq.mayHaveRun {
-			orphan.siblingReleases.Add(-1)
-		}
-	}
-	if slices.Contains(removed, any(l.token)) {
-		return replyOK, nil
-	}
-	return reply, err
 }
