@@ -8,6 +8,8 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"example.com/redislock/internal/lockcore"
 )
 
 // maxConfigSize is the size of the largest input that ReadConfig accepts.
@@ -83,7 +85,7 @@ func (c *Config) decodeObject(data []byte) error {
 		}
 		name := strings.ToLower(fmt.Sprint(token)) // json.Unmarshal ignores case too
 		if seen[name] {
-			return fmt.Errorf("duplicate field %s", quote(name))
+			return fmt.Errorf("duplicate field %s", lockcore.Quote(name))
 		}
 		seen[name] = true
 		if err := c.decodeField(dec, name); err != nil {
@@ -107,7 +109,7 @@ func (c *Config) decodeField(dec *json.Decoder, name string) error {
 	}
 	field, ok := fields[name]
 	if !ok {
-		return fmt.Errorf("unknown field %s", quote(name))
+		return fmt.Errorf("unknown field %s", lockcore.Quote(name))
 	}
 	err := dec.Decode(field)
 	switch wrongType := errors.As(err, new(*json.UnmarshalTypeError)); {

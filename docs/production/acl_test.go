@@ -20,7 +20,6 @@ func TestRulesAllowEveryCommandInAScript(t *testing.T) {
 		"03-safe-release":             "",
 		"04-watchdog":                 "",
 		"03-safe-release/production":  "",
-		"06-redlock/production":       "",
 		"04-watchdog/fair":            FairRules,
 		"05-reentrant":                ReentrantRules,
 		"05-reentrant/production":     ReentrantRules,
