@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/redis/go-redis/v9"
+
+	"example.com/redislock/internal/lockcore"
 )
 
 // ErrStale means that the storage has seen a larger fencing token, from a later holder.
@@ -52,16 +54,16 @@ type Guard struct {
 // NewGuard returns a Guard that stores its values in rdb. It does not contact Redis.
 // With a client that [New] would reject, every read and write fails.
 func NewGuard(rdb redis.UniversalClient) *Guard {
-	return &Guard{rdb: rdb, clientErr: checkClient(rdb)}
+	return &Guard{rdb: rdb, clientErr: lockcore.CheckClient(rdb)}
 }
 
 // Read returns the value of key, "" if there is none, or an error that matches [ErrStale].
 // It records the fencing token, so that no earlier holder can change the value after this read.
 func (g *Guard) Read(ctx context.Context, key string, fence int64) (string, error) {
-	req := newRequest(g.rdb, guardScript, guardKeys(key), fence)
+	req := lockcore.NewRequest(g.rdb, guardScript, guardKeys(key), fence)
 	value, err := g.send(ctx, req, fence)
 	if err != nil {
-		return "", opError("guard", key, err)
+		return "", lockcore.OpError("guard", key, err)
 	}
 	return value, nil
 }
@@ -70,14 +72,16 @@ func (g *Guard) Read(ctx context.Context, key string, fence int64) (string, erro
 // the value may have been stored, and the holder may write it again.
 func (g *Guard) Write(ctx context.Context, key, value string, fence int64) error {
 	writer := fmt.Sprintf("%s:%d", processID, fence) // one process can have several holders
-	req := newRequest(g.rdb, guardScript, guardKeys(key), fence, value, writer, lastSeq.Add(1))
+	seq := lastSeq.Add(1)
+	req := lockcore.NewRequest(g.rdb, guardScript, guardKeys(key), fence, value, writer, seq)
 	_, err := g.send(ctx, req, fence)
-	if errors.Is(err, ErrStale) && req.mayHaveRun {
+	if errors.Is(err, ErrStale) && req.MayHaveRun {
 		// The first send may have been accepted, so the error must not match ErrStale.
-		err = unknownOutcomeError{fmt.Errorf("a reply was lost, and the retry failed: %v", err)}
+		err = fmt.Errorf("a reply was lost, and the retry failed: %v", err)
+		err = lockcore.MarkUnknownOutcome(err)
 	}
 	if err != nil {
-		return opError("guard", key, err)
+		return lockcore.OpError("guard", key, err)
 	}
 	return nil
 }
@@ -87,17 +91,17 @@ func guardKeys(key string) []string {
 }
 
 // send sends a request for guardScript and returns the stored value.
-func (g *Guard) send(ctx context.Context, req *request, fence int64) (string, error) {
+func (g *Guard) send(ctx context.Context, req *lockcore.Request, fence int64) (string, error) {
 	if g.clientErr != nil {
 		return "", g.clientErr
 	}
 	if fence < 1 {
 		return "", fmt.Errorf("invalid fencing token %d", fence)
 	}
-	reply, err := req.doWithResend(ctx)
+	reply, err := req.Send(ctx)
 	if err != nil {
-		rethrowPanic(err)
-		return "", withContextError(ctx, err)
+		lockcore.RethrowPanic(err)
+		return "", lockcore.WithContextError(ctx, err)
 	}
 	return parseGuardReply(reply, fence)
 }
@@ -107,7 +111,7 @@ func parseGuardReply(reply any, fence int64) (string, error) {
 
 	values, _ := reply.([]any)
 	if len(values) != 2 {
-		return "", unexpectedReply(reply)
+		return "", lockcore.UnexpectedReply(reply)
 	}
 	switch text, ok := values[1].(string); {
 	case ok && values[0] == accepted:
@@ -115,6 +119,6 @@ func parseGuardReply(reply any, fence int64) (string, error) {
 	case ok && values[0] == rejected:
 		return "", fmt.Errorf("%w: %d is older than %s", ErrStale, fence, text)
 	default:
-		return "", unexpectedReply(reply)
+		return "", lockcore.UnexpectedReply(reply)
 	}
 }

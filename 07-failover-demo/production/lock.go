@@ -2,58 +2,34 @@ package failover
 
 import (
 	"context"
-	"errors"
-	"sync/atomic"
 	"time"
+
+	"example.com/redislock/internal/lockcore"
+	"example.com/redislock/internal/lockcore/renewal"
 )
-
-// unlockTimeout bounds the release of a lock.
-const unlockTimeout = 2 * time.Second
-
-// unlockGrace is how long a call still waits for a release after its context is done.
-const unlockGrace = 50 * time.Millisecond
 
 // A Lock is one acquisition of a lock. Its methods are safe for concurrent use.
 type Lock struct {
-	locker *Locker
-	name   string
-	token  string
-	lease  *quorumLease // used by renewLoop until renewDone is closed, then by Unlock
-	ctx    *leaseContext
-
-	extensions chan extension // from Extend to renewLoop
-	renewDone  chan struct{}  // closed when renewLoop has returned
-
-	reported atomic.Bool // an Unlock call has returned a definite result
-}
-
-func newLock(l *Locker, name, token string, lease *quorumLease) *Lock {
-	return &Lock{
-		locker:     l,
-		name:       name,
-		token:      token,
-		lease:      lease,
-		extensions: make(chan extension),
-		renewDone:  make(chan struct{}),
-	}
+	hold  renewal.Hold
+	fence int64
 }
 
 // Key returns the name under which the lock was acquired, without the Redis key's prefix.
-func (lock *Lock) Key() string { return lock.name }
+func (lock *Lock) Key() string { return lock.hold.Name() }
 
 // Token returns the unique value that identifies this acquisition in Redis.
-func (lock *Lock) Token() string { return lock.token }
+func (lock *Lock) Token() string { return lock.hold.Token() }
 
 // Until returns the lease's current deadline: the time at which the holder must stop unless the
 // lease is renewed. The key expires slightly later.
-func (lock *Lock) Until() time.Time { return lock.ctx.validity().deadline() }
+func (lock *Lock) Until() time.Time { return lock.hold.Until() }
 
 // Context returns the context in which to run the critical section. It is cancelled by
 // [Lock.Unlock], and with a cause that matches [ErrLockLost] when the lock is lost or the lease
 // reaches its deadline.
 //
 // It has the values of the context that acquired the lock, but not its deadline or cancellation.
-func (lock *Lock) Context() context.Context { return lock.ctx }
+func (lock *Lock) Context() context.Context { return lock.hold.Context() }
 
 // Extend resets the lock's TTL to ttl, which later renewals also use. It returns an error that
 // matches [ErrNotHeld] if the lock has been lost or released. It first waits for any renewal that
@@ -64,23 +40,10 @@ func (lock *Lock) Context() context.Context { return lock.ctx }
 // than requested, because of [WithMaxHold] or because a renewal with a shorter TTL got no reply
 // and could still be executed.
 func (lock *Lock) Extend(ctx context.Context, ttl time.Duration) error {
-	if lock == nil || lock.locker == nil {
+	if lock == nil {
 		return ErrNotHeld
 	}
-	err := lock.requestExtension(ctx, ttl)
-	rethrowPanic(err)
-
-	// A loss takes precedence: if ctx is the lock's own context, err is only context.Canceled.
-	switch cause := lock.ctx.cause(); {
-	case errors.Is(cause, ErrNotHeld):
-		return opError("extend", lock.name, cause)
-	case cause != nil:
-		return opError("extend", lock.name, ErrNotHeld)
-	case err != nil:
-		return opError("extend", lock.name, err)
-	default:
-		return nil
-	}
+	return lock.hold.Extend(ctx, ttl)
 }
 
 // Unlock cancels the lock's context, stops the watchdog and releases the lock. It returns
@@ -95,62 +58,12 @@ func (lock *Lock) Extend(ctx context.Context, ttl time.Duration) error {
 // If ctx is cancelled during the call, Unlock returns early while the release continues, and the
 // next call reports its result.
 func (lock *Lock) Unlock(ctx context.Context) error {
-	if lock == nil || lock.locker == nil {
+	if lock == nil {
 		return ErrNotHeld
 	}
-	lock.stopWatchdog()
-
-	err := lock.awaitRelease(ctx)
-	if !isReleaseSettled(err) {
-		rethrowPanic(err)
-		return opError("unlock", lock.name, err)
-	}
-	if alreadyReported := lock.reported.Swap(true); alreadyReported {
-		return ErrNotHeld
-	}
-	return err
+	return lock.hold.Unlock(ctx)
 }
-
-// awaitRelease releases the lock, but stops waiting for the result if ctx is cancelled meanwhile.
-func (lock *Lock) awaitRelease(ctx context.Context) error {
-	if ctx.Done() == nil || ctx.Err() != nil {
-		return lock.release(ctx) // there is no future cancellation to watch for
-	}
-	result := make(chan error, 1)
-	go func() { result <- lock.release(ctx) }()
-
-	select {
-	case err := <-result:
-		return err
-	case <-ctx.Done():
-	}
-	select {
-	case err := <-result:
-		return err
-	case <-time.After(unlockGrace):
-		return unknownOutcomeError{ctx.Err()}
-	}
-}
-
-// release deletes the key if it holds this acquisition's token.
-func (lock *Lock) release(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlockTimeout)
-	defer cancel()
-	return lock.lease.release(ctx)
-}
-
-// lockContextKey is the context key for the current Lock. It is a nil *Lock instead of a private
-// type so that a wrapper in another package, such as a metrics decorator, can set the value too.
-var lockContextKey *Lock
 
 // FromContext returns the Lock that ctx carries, for example inside [Locker.Do], or nil.
 // Do releases its lock itself, so do not unlock it during the work.
-func FromContext(ctx context.Context) *Lock {
-	lock, _ := ctx.Value(lockContextKey).(*Lock)
-	return lock
-}
-
-// newContext returns a copy of ctx that carries lock.
-func newContext(ctx context.Context, lock *Lock) context.Context {
-	return context.WithValue(ctx, lockContextKey, lock)
-}
+func FromContext(ctx context.Context) *Lock { return lockcore.FromContext[Lock](ctx) }

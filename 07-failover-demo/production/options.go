@@ -1,43 +1,6 @@
 package failover
 
-import (
-	"cmp"
-	"fmt"
-	"math"
-	"regexp"
-	"time"
-)
-
-// defaultRequestTimeout applies unless WithRequestTimeout is given.
-const defaultRequestTimeout = time.Second
-
-// unlimited stands for a duration without a limit.
-const unlimited = time.Duration(math.MaxInt64)
-
-// options holds a Locker's configuration. It does not change after New.
-type options struct {
-	minBackoff time.Duration
-	maxBackoff time.Duration
-	patience   time.Duration
-	maxWait    time.Duration
-	holder     string
-	keyPrefix  string
-
-	renewEvery     time.Duration // 0 means a default that depends on the TTL
-	requestTimeout time.Duration // 0 means a default that depends on the TTL
-	maxHold        time.Duration
-}
-
-func defaultOptions() options {
-	return options{
-		minBackoff: 10 * time.Millisecond,
-		maxBackoff: 500 * time.Millisecond,
-		patience:   5 * time.Second,
-		maxWait:    unlimited,
-		keyPrefix:  "lock:",
-		maxHold:    unlimited,
-	}
-}
+import "time"
 
 // An Option configures a [Locker].
 type Option func(*Locker)
@@ -46,8 +9,8 @@ type Option func(*Locker)
 // each attempt, with jitter. The defaults are 10 ms and 500 ms.
 func WithBackoff(initial, maximum time.Duration) Option {
 	return func(l *Locker) {
-		l.opts.minBackoff = initial
-		l.opts.maxBackoff = maximum
+		l.opts.MinBackoff = initial
+		l.opts.MaxBackoff = maximum
 	}
 }
 
@@ -58,7 +21,7 @@ func WithBackoff(initial, maximum time.Duration) Option {
 // Waiting for the lock or for a pooled connection is not an outage. An outage that ties up the
 // whole pool looks like the latter, so only the caller's context and [WithMaxWait] bound it.
 func WithPatience(d time.Duration) Option {
-	return func(l *Locker) { l.opts.patience = d }
+	return func(l *Locker) { l.opts.Patience = d }
 }
 
 // WithMaxWait limits how long [Locker.Lock] and [Locker.Do] wait for the lock, without limiting the
@@ -68,17 +31,14 @@ func WithPatience(d time.Duration) Option {
 // free. The last attempt starts after at most d, and is not interrupted. Its error is returned,
 // and matches [ErrNotAcquired] if the lock is still busy.
 func WithMaxWait(d time.Duration) Option {
-	return func(l *Locker) { l.opts.maxWait = max(d, 0) }
+	return func(l *Locker) { l.opts.MaxWait = d }
 }
-
-// unsafeHolderChars matches the characters that may not appear in a holder's name.
-var unsafeHolderChars = regexp.MustCompile(`[^\w.:/@-]`)
 
 // WithHolder appends a name, such as the pod's, and the time of acquisition to each token:
 // "7f3c… pod-7 2026-12-18T03:12:05Z". A GET of the key then shows who holds the lock and since
 // when. Characters other than ASCII letters, digits and "-_.:/@" are replaced by "_".
 func WithHolder(name string) Option {
-	return func(l *Locker) { l.opts.holder = unsafeHolderChars.ReplaceAllString(name, "_") }
+	return func(l *Locker) { l.opts.Holder = name }
 }
 
 // WithKeyPrefix sets the prefix that turns a lock's name into its Redis key. The default is
@@ -89,13 +49,13 @@ func WithHolder(name string) Option {
 // the old ones. Copy the counters before changing the prefix; see [Locker.CounterKey].
 // Keys that start with "fence:" and contain a {hash tag} are reserved for the counters.
 func WithKeyPrefix(prefix string) Option {
-	return func(l *Locker) { l.opts.keyPrefix = prefix }
+	return func(l *Locker) { l.opts.KeyPrefix = prefix }
 }
 
 // WithRenewEvery sets the interval between renewals. The default, also selected by 0, is a third
 // of the TTL.
 func WithRenewEvery(d time.Duration) Option {
-	return func(l *Locker) { l.opts.renewEvery = d }
+	return func(l *Locker) { l.opts.RenewEvery = d }
 }
 
 // WithRequestTimeout sets how long an attempt to acquire, a renewal and [Lock.Extend] wait for
@@ -104,55 +64,11 @@ func WithRenewEvery(d time.Duration) Option {
 //
 // The watchdog's renewals may take up to a third of the remaining lease.
 func WithRequestTimeout(d time.Duration) Option {
-	return func(l *Locker) { l.opts.requestTimeout = d }
+	return func(l *Locker) { l.opts.RequestTimeout = d }
 }
 
 // WithMaxHold limits how long a lock can be held, so that the watchdog does not renew a stuck
 // holder's lease forever. No TTL may exceed d. The default, also selected by 0, is no limit.
 func WithMaxHold(d time.Duration) Option {
-	return func(l *Locker) { l.opts.maxHold = cmp.Or(d, unlimited) }
-}
-
-// renewInterval returns the time between renewals of a lease with the given TTL.
-func (o *options) renewInterval(ttl time.Duration) time.Duration {
-	return cmp.Or(o.renewEvery, ttl/3)
-}
-
-// acquireTimeout returns the timeout of one attempt to acquire. It does not depend on the TTL,
-// because a slow reply that the lock is busy is still useful.
-func (o *options) acquireTimeout() time.Duration {
-	return cmp.Or(o.requestTimeout, defaultRequestTimeout)
-}
-
-// renewTimeout returns the timeout of one renewal of a lease with the given TTL.
-func (o *options) renewTimeout(ttl time.Duration) time.Duration {
-	available := ttl - safetyMargin(ttl) - o.renewInterval(ttl)
-	if available <= 0 {
-		available = ttl // no timeout fits; validate rejects such a TTL
-	}
-	return cmp.Or(o.requestTimeout, min(defaultRequestTimeout, ttl/4, available))
-}
-
-// validate checks that the options are usable with the given TTL.
-func (o *options) validate(ttl time.Duration) error {
-	if ttl < time.Millisecond {
-		return fmt.Errorf("a TTL of %v is shorter than a millisecond", ttl)
-	}
-	if o.minBackoff <= 0 || o.maxBackoff < o.minBackoff {
-		return fmt.Errorf("invalid backoff from %v to %v", o.minBackoff, o.maxBackoff)
-	}
-	if ttl > o.maxHold {
-		return fmt.Errorf("a TTL of %v exceeds the maximum hold time of %v", ttl, o.maxHold)
-	}
-	interval := o.renewInterval(ttl)
-	timeout := o.renewTimeout(ttl)
-	if interval < 0 || timeout < 0 {
-		return fmt.Errorf("cannot renew a TTL of %v with a negative interval or timeout", ttl)
-	}
-	margin := safetyMargin(ttl)
-	if interval > ttl || timeout > ttl-margin-interval { // a sum could overflow
-		return fmt.Errorf("a TTL of %v is too short to renew: it must cover the interval (%v), "+
-			"the request timeout (%v) and the safety margin (%v)", ttl, interval, timeout, margin)
-	}
-	return nil
+	return func(l *Locker) { l.opts.MaxHold = d }
 }

@@ -3,19 +3,6 @@ package failover
 // Redis executes a script atomically. The first line of each script names it, and monitoring
 // hooks rely on that name.
 
-// releaseScript is an atomic compare-and-delete: no other client can acquire the key between the
-// GET and the DEL.
-//
-// It calls DEL even on a missing key, so that a demoted primary replies READONLY instead of
-// reporting a loss from stale data.
-const releaseScript = `-- release: 1 released, 0 no such key, -1 held by another client
-local key, token = KEYS[1], ARGV[1]
-local holder = redis.call('GET', key)
-if holder and holder ~= token then
-  return -1
-end
-return redis.call('DEL', key)`
-
 // acquireScript creates the key and increments the node's fencing counter, at least to the floor.
 // A retry finds its own token and does not increment again. The counter has no TTL, because it must
 // never restart, and is returned as a string, because Lua's numbers are exact only up to 2^53.
@@ -51,17 +38,3 @@ if less(fence, redis.call('GET', counter) or '0') then
 end
 redis.call('SET', counter, fence)
 return 1`
-
-// extendScript is an atomic compare-and-expire. A bare PEXPIRE could extend another client's lock,
-// and a SET could recreate an expired one. With a TTL below 1, PEXPIRE would delete the key and
-// still reply 1.
-const extendScript = `-- extend: 1 extended, 0 no such key, -1 held by another client
-local key, token, ttl = KEYS[1], ARGV[1], ARGV[2]
-local holder = redis.call('GET', key)
-if holder and holder ~= token then
-  return -1
-end
-if tonumber(ttl) < 1 then
-  return redis.error_reply('ERR a lease must be at least a millisecond')
-end
-return redis.call('PEXPIRE', key, ttl)`
