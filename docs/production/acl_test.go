@@ -19,7 +19,6 @@ func TestRulesAllowEveryCommandInAScript(t *testing.T) {
 		"internal/lockcore":           "",
 		"03-safe-release":             "",
 		"04-watchdog":                 "",
-		"03-safe-release/production":  "",
 		"04-watchdog/fair":            FairRules,
 		"05-reentrant":                ReentrantRules,
 		"05-reentrant/production":     ReentrantRules,

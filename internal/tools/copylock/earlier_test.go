@@ -57,9 +57,10 @@ func (f *fixture) assertNeedsPrefix(command string, opts Options, suggested stri
 
 func TestEditThatMayChangeTheKeysNeedsAPrefix(t *testing.T) {
 	for _, tc := range []struct{ file, from, to, suggested string }{
-		{"options.go", `"lock:",`, `appPrefix,`, "<prefix>"},
-		{"locker.go", `keyPrefix + name`, `keyPrefix + tenant + name`, "lock:"},
-		{"locker.go", "l.redisKey(name)", "l.redisKey(tenant + name)", "lock:"},
+		{coreOptions, `"lock:",`, `appPrefix,`, "<prefix>"},
+		{coreOptions, `KeyPrefix + name`, `KeyPrefix + tenant + name`, "lock:"},
+		{"internal/lockcore/call.go", "o.RedisKey(name)", "o.RedisKey(tenant + name)", "lock:"},
+		{"locker.go", "NewTryLockCall(name", "NewTryLockCall(tenant+name", "lock:"},
 		{"locker.go", "package ", "<<<<<<< HEAD\npackage ", "lock:"},
 		{"locker.go", "\nfunc New(", "\n<<<<<<< HEAD\nfunc New(", "lock:"},
 	} {
@@ -194,7 +195,7 @@ func TestCopyFromAnEditedRepository(t *testing.T) {
 	for _, tc := range []struct{ lock, from, to, suggested string }{
 		{"03", `"lock:"`, `"shop:"`, ""}, // It is kept.
 		{"03", `"lock:"`, `appPrefix`, "<prefix>"},
-		{"03", `keyPrefix:  "lock:",`, ``, "<prefix>"},
+		{"03", `KeyPrefix:    "lock:",`, ``, "<prefix>"},
 		{"04", `KeyPrefix + name`, `KeyPrefix + name + ":v2"`, "lock:"},
 		{"07", `"fence:"`, `"shop:fence:"`, "lock:"},
 		{"fair", `"queue:"`, `"shop:queue:"`, "lock:"},

@@ -3,6 +3,7 @@ package copylock
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -14,14 +15,14 @@ import (
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
+// coreOptions has the prefix of a production lock.
+const coreOptions = "internal/lockcore/options.go"
+
 // assertPrefix checks the prefix in the copy's code, in its tests and in what was printed.
 func (f *fixture) assertPrefix(prefix, out string) {
 	f.t.Helper()
-	if core := "internal/lockcore/options.go"; exists(f.path(core)) {
-		assert.Contains(f.t, f.read(core), "KeyPrefix:    "+strconv.Quote(prefix)+",")
-		assert.Contains(f.t, f.read(smokeFile), strconv.Quote(prefix+"smoke-test"))
-	} else if exists(f.path("options.go")) {
-		assert.Contains(f.t, f.read("options.go"), "keyPrefix:  "+strconv.Quote(prefix)+",")
+	if exists(f.path(coreOptions)) {
+		assert.Regexp(f.t, "KeyPrefix: +"+regexp.QuoteMeta(strconv.Quote(prefix)), f.read(coreOptions))
 		assert.Contains(f.t, f.read(smokeFile), strconv.Quote(prefix+"smoke-test"))
 	} else {
 		assert.Contains(f.t, f.read("lock.go"), ":= "+strconv.Quote(prefix))
@@ -76,18 +77,18 @@ func TestRecordedPrefixNeedsNoCode(t *testing.T) {
 	f.mustLift(Options{KeyPrefix: new("shop:")})
 	assert.Contains(t, f.read(manifestFile),
 		"# lock: 03-safe-release/production\n# key prefix: \"shop:\"\n")
-	require.NoError(t, os.Remove(f.path("options.go")))
+	require.NoError(t, os.Remove(f.path(coreOptions)))
 	f.assertPrefix("shop:", f.mustLift(Options{Force: true}))
 
 	f.forgetRecord()
-	require.NoError(t, os.Remove(f.path("options.go")))
+	require.NoError(t, os.Remove(f.path(coreOptions)))
 	f.assertNeedsPrefix("lift", Options{Force: true}, "<prefix>")
 }
 
 func TestEditedPrefixIsKept(t *testing.T) {
 	for _, tc := range []struct{ file, from, to, prefix string }{
-		{"options.go", `"lock:",`, `"lock: ",`, "lock: "},
-		{"options.go", `"lock:",`, "``,", ""},
+		{coreOptions, `"lock:",`, `"lock: ",`, "lock: "},
+		{coreOptions, `"lock:",`, "``,", ""},
 	} {
 		f := newCopy(t)
 		f.edit(tc.file, tc.from, tc.to)
@@ -95,16 +96,6 @@ func TestEditedPrefixIsKept(t *testing.T) {
 		f.assertPrefix(tc.prefix, out)
 		assert.NotContains(t, out, "WARNING", tc)
 		f.assertPrefix(tc.prefix, f.mustLift(Options{Force: true}))
-	}
-}
-
-// The edited file also differs from its successor, so only its checksum can vouch for the rest.
-func TestEditedPrefixIsKeptInAFileThatHasChangedSince(t *testing.T) {
-	for _, occurrences := range []int{1, -1} { // with and without the comment that quotes it
-		f := newRealFixture(t)
-		f.mustLift(Options{Lock: "03", KeyPrefix: new("a:")})
-		f.write("options.go", strings.Replace(f.read("options.go"), `"a:"`, `"b:"`, occurrences))
-		f.assertPrefix("b:", f.mustLift(Options{Lock: "fair", Force: true}))
 	}
 }
 
