@@ -1,404 +1,44 @@
-// These tests use only the exported API and miniredis, an in-process Redis, so the same techniques
-// work for any lock. Keys in miniredis expire only when a test calls FastForward, SetError
-// simulates an outage, and a go-redis hook injects a fault at an exact command (see intercept).
+// These tests are copied with the lock. Package coretest has those that all locks share.
 
 package reentrant_test
 
 import (
-	"context"
-	"errors"
-	"io"
-	"strconv"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/alicebob/miniredis/v2"
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
+	"example.com/redislock/internal/lockcore/coretest"
 )
 
 const (
-	name     = "order:1"
-	key      = "lock:order:1"
-	ttl      = 30 * time.Second
-	shortTTL = 300 * time.Millisecond // for the tests that wait for a real deadline
-
-	waitFor = 20 * time.Second // generous, because only a failing test waits this long
-	tick    = time.Millisecond
+	name = coretest.Name
+	key  = coretest.Key
+	ttl  = coretest.TTL
 )
 
-func TestTryLockExcludesOthersUntilUnlock(t *testing.T) {
-	server, client := startRedis(t)
-	locker := newLocker(client)
-
-	lock := mustLock(t, locker)
-	assert.Equal(t, name, lock.Key())
-	assert.Equal(t, ttl, server.TTL(key))
-
-	_, err := locker.TryLock(t.Context(), name, ttl)
-	assert.ErrorIs(t, err, reentrant.ErrNotAcquired)
-
-	other, err := locker.TryLock(t.Context(), "order:2", ttl)
-	require.NoError(t, err, "different names are independent")
-	require.NoError(t, other.Unlock(t.Context()))
-
-	require.NoError(t, lock.Unlock(t.Context()))
-	assert.False(t, server.Exists(key))
-	assert.ErrorIs(t, lock.Unlock(t.Context()), reentrant.ErrNotHeld, "second Unlock")
+var suite = coretest.Suite[*reentrant.Locker, *reentrant.Lock, reentrant.Option]{
+	New:                coretest.OneNode(reentrant.New),
+	FromContext:        reentrant.FromContext,
+	WithBackoff:        reentrant.WithBackoff,
+	WithPatience:       reentrant.WithPatience,
+	WithMaxWait:        reentrant.WithMaxWait,
+	WithHolder:         reentrant.WithHolder,
+	WithKeyPrefix:      reentrant.WithKeyPrefix,
+	WithRenewEvery:     reentrant.WithRenewEvery,
+	WithRequestTimeout: reentrant.WithRequestTimeout,
+	WithMaxHold:        reentrant.WithMaxHold,
 }
 
-func TestTryLockRejectsInvalidInput(t *testing.T) {
-	server, client := startRedis(t)
-	tests := []struct {
-		problem string
-		locker  *reentrant.Locker
-		name    string
-		ttl     time.Duration
-	}{
-		{"empty name", newLocker(client), "", ttl},
-		{"zero TTL", newLocker(client), name, 0},
-		{"zero backoff", newLocker(client, reentrant.WithBackoff(0, 0)), name, ttl},
-		{"renewal too late", newLocker(client, reentrant.WithRenewEvery(ttl)), name, ttl},
-		{"TTL above max hold", newLocker(client, reentrant.WithMaxHold(ttl/2)), name, ttl},
-		{"no client", reentrant.New(nil), name, ttl},
-		{"nil client pointer", reentrant.New((*redis.Client)(nil)), name, ttl},
-	}
-	for _, tt := range tests {
-		_, err := tt.locker.TryLock(t.Context(), tt.name, tt.ttl)
-		assert.Error(t, err, tt.problem)
-	}
-	assert.Zero(t, server.CommandCount(), "nothing is sent")
-}
+func TestBasics(t *testing.T) { suite.RunBasics(t) }
 
-func TestTryLockFailsClosedOnRedisError(t *testing.T) {
-	server, client := startRedis(t)
-	server.SetError("ERR unavailable")
-
-	lock, err := newLocker(client).TryLock(t.Context(), name, ttl)
-	assert.Nil(t, lock)
-	assert.ErrorContains(t, err, "unavailable")
-	assert.NotErrorIs(t, err, reentrant.ErrNotAcquired, "an outage is not contention")
-}
-
-func TestTryLockSurvivesLostReply(t *testing.T) {
-	_, client := startRedis(t)
-	intercept(t, client, "eval", loseReply)
-
-	lock, err := newLocker(client).TryLock(t.Context(), name, ttl)
-	require.NoError(t, err, "the retry recognises its own token")
-	assert.NoError(t, lock.Unlock(t.Context()))
-}
-
-// Redis creates the key, but the caller gives up without seeing the reply.
-func TestTryLockRollsBackUnknownOutcome(t *testing.T) {
-	server, client := startRedis(t)
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	intercept(t, client, "eval", func(send func() error) error {
-		defer cancel()
-		return loseReply(send)
-	})
-
-	_, err := newLocker(client).TryLock(ctx, name, ttl)
-	assert.ErrorIs(t, err, context.Canceled)
-	assert.Eventually(t, func() bool { return !server.Exists(key) }, waitFor, tick)
-}
-
-func TestTryLockTimesOutWhenRedisHangs(t *testing.T) {
-	_, client := startRedis(t)
-	client.AddHook(hook(func(redis.Cmder, func() error) error {
-		<-t.Context().Done()
-		return redis.ErrClosed
-	}))
-	locker := newLocker(client, reentrant.WithRequestTimeout(10*time.Millisecond))
-
-	_, err := locker.TryLock(t.Context(), name, ttl)
-	assert.Error(t, err)
-	assert.NotErrorIs(t, err, reentrant.ErrNotAcquired)
-}
-
-// Without mutual exclusion, concurrent read-modify-write cycles would lose updates.
-func TestLockPreventsLostUpdates(t *testing.T) {
-	const workers = 8
-	server, client := startRedis(t)
-	require.NoError(t, server.Set("count", "0"))
-	locker := newLocker(client, reentrant.WithBackoff(time.Millisecond, 20*time.Millisecond))
-	ctx, cancel := context.WithTimeout(t.Context(), waitFor)
-	defer cancel()
-
-	increment := func() error {
-		lock, err := locker.Lock(ctx, name, ttl)
-		if err != nil {
-			return err
-		}
-		count, err := client.Get(ctx, "count").Int()
-		if err == nil {
-			err = client.Set(ctx, "count", count+1, 0).Err()
-		}
-		return errors.Join(err, lock.Unlock(ctx))
-	}
-	results := make(chan error)
-	for range workers {
-		go func() { results <- increment() }()
-	}
-	for range workers {
-		assert.NoError(t, <-results)
-	}
-	server.CheckGet(t, "count", strconv.Itoa(workers))
-}
-
-func TestLockStopsWaitingAtContextDeadline(t *testing.T) {
-	server, client := startRedis(t)
-	require.NoError(t, server.Set(key, "another client"))
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-
-	_, err := newLocker(client).Lock(ctx, name, ttl)
-	assert.ErrorIs(t, err, context.DeadlineExceeded)
-	server.CheckGet(t, key, "another client")
-}
-
-func TestLockRetriesWhileRedisIsLoading(t *testing.T) {
-	server, client := startRedis(t)
-	require.NoError(t, client.Ping(t.Context()).Err()) // Connect before the outage.
-	intercept(t, client, "eval", func(send func() error) error {
-		server.SetError("LOADING Redis is loading the dataset in memory")
-		defer server.SetError("")
-		return send()
-	})
-
-	lock, err := newLocker(client).Lock(t.Context(), name, ttl)
-	require.NoError(t, err)
-	assert.NoError(t, lock.Unlock(t.Context()))
-}
-
-func TestUnlockReportsExpiry(t *testing.T) {
-	server, client := startRedis(t)
-	lock := mustLock(t, newLocker(client))
-
-	server.FastForward(ttl)
-	assert.ErrorIs(t, lock.Unlock(t.Context()), reentrant.ErrExpired)
-}
-
-func TestUnlockKeepsNextHoldersLock(t *testing.T) {
-	server, client := startRedis(t)
-	locker := newLocker(client)
-	stale := mustLock(t, locker)
-	server.FastForward(ttl)
-	next := mustLock(t, locker)
-
-	assert.ErrorIs(t, stale.Unlock(t.Context()), reentrant.ErrStolen)
-	assert.NoError(t, next.Unlock(t.Context()))
-}
-
-// A deferred Unlock often runs after the request's context has been cancelled.
-func TestUnlockWorksWithCancelledContext(t *testing.T) {
-	server, client := startRedis(t)
-	lock := mustLock(t, newLocker(client))
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-
-	assert.NoError(t, lock.Unlock(ctx))
-	assert.False(t, server.Exists(key))
-}
-
-func TestUnlockCanBeRetriedAfterRedisError(t *testing.T) {
-	server, client := startRedis(t)
-	lock := mustLock(t, newLocker(client))
-
-	server.SetError("ERR unavailable")
-	assert.ErrorContains(t, lock.Unlock(t.Context()), "unavailable")
-
-	server.SetError("")
-	assert.NoError(t, lock.Unlock(t.Context()))
-	assert.False(t, server.Exists(key))
-}
-
-// The retry finds no key. The first send may have deleted it, or the lock may have been lost.
-func TestUnlockIsUnconfirmedAfterLostReply(t *testing.T) {
-	server, client := startRedis(t)
-	lock := mustLock(t, newLocker(client))
-	intercept(t, client, "eval", loseReply)
-
-	assert.ErrorIs(t, lock.Unlock(t.Context()), reentrant.ErrReleaseUnconfirmed)
-	assert.False(t, server.Exists(key))
-}
-
-func TestDoHoldsLockDuringWork(t *testing.T) {
-	server, client := startRedis(t)
-	locker := newLocker(client, reentrant.WithHolder("pod-7"))
-
-	err := locker.Do(t.Context(), name, ttl, func(ctx context.Context) error {
-		value, err := server.Get(key)
-		assert.Contains(t, value, reentrant.FromContext(ctx).Token())
-		assert.Contains(t, value, "pod-7")
-		return err
-	})
-	assert.NoError(t, err)
-	assert.False(t, server.Exists(key))
-}
-
-func TestDoReturnsWorkAndUnlockErrors(t *testing.T) {
-	server, client := startRedis(t)
-	errDeclined := errors.New("card declined")
-
-	err := newLocker(client).Do(t.Context(), name, ttl, func(context.Context) error {
-		server.FastForward(ttl)
-		return errDeclined
-	})
-	assert.ErrorIs(t, err, errDeclined)
-	assert.ErrorIs(t, err, reentrant.ErrExpired)
-}
-
-func TestDoReleasesOnPanic(t *testing.T) {
-	server, client := startRedis(t)
-	locker := newLocker(client)
-
-	assert.PanicsWithValue(t, "bug", func() {
-		_ = locker.Do(t.Context(), name, ttl, func(context.Context) error { panic("bug") })
-	})
-	assert.False(t, server.Exists(key))
-}
-
-// To test how your own code handles a lost lock, renew often and delete the key.
-func TestDoCancelsWorkWhenLockIsLost(t *testing.T) {
-	server, client := startRedis(t)
-	locker := newLocker(client, reentrant.WithRenewEvery(tick))
-
-	err := locker.Do(t.Context(), name, ttl, func(ctx context.Context) error {
-		server.Del(key)
-		awaitDone(t, ctx)
-		return ctx.Err()
-	})
-	assert.ErrorIs(t, err, reentrant.ErrLockLost)
-	assert.False(t, server.Exists(key), "a renewal must not recreate the key")
-}
-
-func TestWatchdogRenewsUntilUnlock(t *testing.T) {
-	server, client := startRedis(t)
-	lock := mustLock(t, newLocker(client, reentrant.WithRenewEvery(tick)))
-
-	for range 3 {
-		server.FastForward(ttl / 2)
-		require.Eventually(t, func() bool { return server.TTL(key) == ttl }, waitFor, tick)
-	}
-	assert.NoError(t, lock.Context().Err())
-
-	require.NoError(t, lock.Unlock(t.Context()))
-	assert.ErrorIs(t, context.Cause(lock.Context()), context.Canceled)
-}
-
-func TestWatchdogCancelsContextDuringOutage(t *testing.T) {
-	server, client := startRedis(t)
-	locker := newLocker(client, reentrant.WithRequestTimeout(shortTTL/2))
-	lock, err := locker.Lock(t.Context(), name, shortTTL)
-	require.NoError(t, err)
-
-	server.SetError("ERR unavailable")
-	awaitDone(t, lock.Context())
-	assert.ErrorIs(t, context.Cause(lock.Context()), reentrant.ErrLockLost)
-}
-
-func TestWatchdogStopsAtMaxHold(t *testing.T) {
-	_, client := startRedis(t)
-	locker := newLocker(client,
-		reentrant.WithRequestTimeout(shortTTL/2), reentrant.WithMaxHold(shortTTL))
-	lock, err := locker.Lock(t.Context(), name, shortTTL)
-	require.NoError(t, err)
-
-	awaitDone(t, lock.Context())
-	assert.ErrorIs(t, context.Cause(lock.Context()), reentrant.ErrLockLost)
-}
-
-// Redis may start the TTL as soon as a command is sent, however long the reply takes.
-func TestDeadlineCountsFromSendTime(t *testing.T) {
-	const margin = ttl/100 + 2*time.Millisecond
-	_, client := startRedis(t)
-	var sent time.Time
-	recordSendTime := func(send func() error) error {
-		sent = time.Now()
-		return send()
-	}
-
-	intercept(t, client, "eval", recordSendTime)
-	lock := mustLock(t, newLocker(client))
-	assert.LessOrEqual(t, lock.Until().Sub(sent), ttl-margin, "after acquiring")
-
-	intercept(t, client, "eval", recordSendTime)
-	require.NoError(t, lock.Extend(t.Context(), ttl))
-	assert.LessOrEqual(t, lock.Until().Sub(sent), ttl-margin, "after renewing")
-}
-
-func TestExtendMovesTTLAndDeadline(t *testing.T) {
-	server, client := startRedis(t)
-	lock := mustLock(t, newLocker(client))
-
-	require.NoError(t, lock.Extend(t.Context(), time.Hour))
-	assert.Greater(t, time.Until(lock.Until()), 50*time.Minute)
-	assert.Error(t, lock.Extend(t.Context(), 0), "a zero TTL would delete the key")
-	assert.Equal(t, time.Hour, server.TTL(key))
-
-	require.NoError(t, lock.Unlock(t.Context()))
-	assert.ErrorIs(t, lock.Extend(t.Context(), ttl), reentrant.ErrNotHeld)
-}
-
-// The reply may never arrive, so a shorter TTL must apply before the command is sent.
-func TestExtendShortensDeadlineBeforeSending(t *testing.T) {
-	_, client := startRedis(t)
-	lock := mustLock(t, newLocker(client))
-	require.NoError(t, lock.Extend(t.Context(), time.Hour))
-
-	intercept(t, client, "eval", func(send func() error) error {
-		assert.Less(t, time.Until(lock.Until()), ttl)
-		return send()
-	})
-	assert.NoError(t, lock.Extend(t.Context(), ttl))
-}
-
-func TestExtendKeepsNextHoldersTTL(t *testing.T) {
-	server, client := startRedis(t)
-	locker := newLocker(client)
-	stale := mustLock(t, locker)
-	server.FastForward(ttl)
-	mustLock(t, locker)
-
-	require.ErrorIs(t, stale.Extend(t.Context(), time.Hour), reentrant.ErrStolen)
-	assert.Equal(t, ttl, server.TTL(key))
-	assert.ErrorIs(t, context.Cause(stale.Context()), reentrant.ErrLockLost)
-}
-
-func TestKeyPrefixReplacesDefault(t *testing.T) {
-	server, client := startRedis(t)
-	for _, prefix := range []string{"billing:", ""} {
-		lock := mustLock(t, newLocker(client, reentrant.WithKeyPrefix(prefix)))
-		assert.Equal(t, name, lock.Key())
-		assert.True(t, server.Exists(prefix+name), "prefix %q", prefix)
-		assert.Equal(t, key == prefix+name, server.Exists(key), "prefix %q", prefix)
-
-		require.NoError(t, lock.Extend(t.Context(), time.Hour))
-		assert.Equal(t, time.Hour, server.TTL(prefix+name))
-
-		require.NoError(t, lock.Unlock(t.Context()))
-		assert.False(t, server.Exists(prefix+name), "prefix %q", prefix)
-	}
-}
-
-// With an empty prefix, the lock shares its key with libraries that use SET NX on the bare name.
-func TestKeyPrefixEmptyExcludesOtherLibraries(t *testing.T) {
-	server, client := startRedis(t)
-	require.NoError(t, server.Set(name, "another library's token"))
-
-	_, err := newLocker(client, reentrant.WithKeyPrefix("")).TryLock(t.Context(), name, ttl)
-	assert.ErrorIs(t, err, reentrant.ErrNotAcquired)
-}
+func TestWatchdog(t *testing.T) { suite.RunWatchdog(t) }
 
 func TestReentryHoldsLockUntilLastUnlock(t *testing.T) {
-	server, client := startRedis(t)
-	locker := newLocker(client)
+	server, client := coretest.StartRedis(t)
+	locker := suite.NewLocker(t, client)
 	outer, inner := lockTwice(t, locker, ttl)
 
 	require.NoError(t, inner.Unlock(t.Context()))
@@ -410,8 +50,8 @@ func TestReentryHoldsLockUntilLastUnlock(t *testing.T) {
 }
 
 func TestReentryNeverShortensOuterLease(t *testing.T) {
-	server, client := startRedis(t)
-	_, inner := lockTwice(t, newLocker(client), time.Hour)
+	server, client := coretest.StartRedis(t)
+	_, inner := lockTwice(t, suite.NewLocker(t, client), time.Hour)
 	assert.Equal(t, time.Hour, server.TTL(key), "after the inner acquire")
 
 	require.NoError(t, inner.Extend(t.Context(), ttl))
@@ -423,17 +63,17 @@ func TestReentryNeverShortensOuterLease(t *testing.T) {
 
 // A hold counter would be decremented twice here, releasing the outer lock too.
 func TestReentryReleaseIsIdempotent(t *testing.T) {
-	_, client := startRedis(t)
-	outer, inner := lockTwice(t, newLocker(client), ttl)
-	intercept(t, client, "eval", loseReply)
+	_, client := coretest.StartRedis(t)
+	outer, inner := lockTwice(t, suite.NewLocker(t, client), ttl)
+	coretest.Intercept(t, client, "eval", coretest.LoseReply)
 
 	assert.ErrorIs(t, inner.Unlock(t.Context()), reentrant.ErrReleaseUnconfirmed)
 	assert.NoError(t, outer.Unlock(t.Context()))
 }
 
 func TestReentryCleansUpAfterFailedUnlock(t *testing.T) {
-	server, client := startRedis(t)
-	outer, inner := lockTwice(t, newLocker(client), ttl)
+	server, client := coretest.StartRedis(t)
+	outer, inner := lockTwice(t, suite.NewLocker(t, client), ttl)
 
 	server.SetError("ERR unavailable")
 	require.Error(t, inner.Unlock(t.Context()))
@@ -455,79 +95,4 @@ func lockTwice(t *testing.T, locker *reentrant.Locker,
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = inner.Unlock(ctx) })
 	return outer, inner
-}
-
-// startRedis starts a server and a client that last until the end of the test.
-func startRedis(t *testing.T) (*miniredis.Miniredis, *redis.Client) {
-	server := miniredis.RunT(t)
-	return server, connect(t, server)
-}
-
-func connect(t *testing.T, server *miniredis.Miniredis) *redis.Client {
-	client := redis.NewClient(&redis.Options{Addr: server.Addr()})
-	t.Cleanup(func() { _ = client.Close() })
-	return client
-}
-
-// newLocker returns a Locker whose timeouts tolerate a loaded test machine.
-func newLocker(client *redis.Client, opts ...reentrant.Option) *reentrant.Locker {
-	defaults := []reentrant.Option{
-		reentrant.WithRequestTimeout(ttl / 2),
-		reentrant.WithPatience(waitFor),
-	}
-	return reentrant.New(client, append(defaults, opts...)...)
-}
-
-func mustLock(t *testing.T, locker *reentrant.Locker) *reentrant.Lock {
-	t.Helper()
-	lock, err := locker.TryLock(t.Context(), name, ttl)
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = lock.Unlock(context.Background()) }) // Stop the watchdog.
-	return lock
-}
-
-func awaitDone(t *testing.T, ctx context.Context) {
-	t.Helper()
-	select {
-	case <-ctx.Done():
-	case <-time.After(waitFor):
-		t.Fatal("the context was not cancelled")
-	}
-}
-
-// intercept runs fn in place of the client's next command of the given name. fn calls send to
-// execute the command. The test fails if the command never comes, because a fault that was not
-// injected proves nothing.
-func intercept(t *testing.T, client *redis.Client, command string, fn func(func() error) error) {
-	var fired atomic.Bool
-	t.Cleanup(func() { assert.True(t, fired.Load(), "the client never sent %s", command) })
-	client.AddHook(hook(func(cmd redis.Cmder, send func() error) error {
-		if cmd.Name() == command && fired.CompareAndSwap(false, true) {
-			return fn(send)
-		}
-		return send()
-	}))
-}
-
-// loseReply lets Redis execute a command and then reports a broken connection.
-func loseReply(send func() error) error {
-	if err := send(); err != nil {
-		return err
-	}
-	return io.EOF
-}
-
-// hook is a redis.Hook that wraps each command.
-type hook func(cmd redis.Cmder, send func() error) error
-
-func (h hook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
-	return func(ctx context.Context, cmd redis.Cmder) error {
-		return h(cmd, func() error { return next(ctx, cmd) })
-	}
-}
-
-func (hook) DialHook(next redis.DialHook) redis.DialHook { return next }
-
-func (hook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return next
 }

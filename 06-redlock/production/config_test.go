@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	redlock "example.com/redislock/06-redlock/production"
+	"example.com/redislock/internal/lockcore/coretest"
 )
 
 // configError returns the first error from reading and opening a configuration. Neither step
@@ -52,7 +53,7 @@ func openOnTestNodes(
 	t *testing.T, config redlock.Config,
 ) (*redlock.Locker, []*miniredis.Miniredis) {
 	t.Helper()
-	servers, _ := startNodes(t, 3)
+	servers, _ := coretest.StartNodes(t, 3)
 	config.Nodes = []string{servers[0].Addr(), servers[1].Addr(), servers[2].Addr()}
 	locker, closeClients, err := config.Open()
 	require.NoError(t, err)
@@ -168,7 +169,7 @@ func TestConfigReadsPasswordFromEnvironment(t *testing.T) {
 		server.RequireAuth("secret")
 	}
 
-	assert.NoError(t, mustLock(t, locker).Unlock(t.Context()))
+	assert.NoError(t, suite.MustLock(t, locker).Unlock(t.Context()))
 }
 
 func TestConfigNeedsOnlyNodes(t *testing.T) {
@@ -190,15 +191,15 @@ func TestConfigOmittedDelayHasItsDefault(t *testing.T) {
 
 // Unlock returns at the quorum, while the stalled node has not executed its release.
 func TestConfigCloseWaitsForPendingReleases(t *testing.T) {
-	servers, _ := startNodes(t, 3)
+	servers, _ := coretest.StartNodes(t, 3)
 	config := redlock.Config{RequestTimeout: redlock.Duration(ttl / 2)}
 	for _, server := range servers {
 		config.Nodes = append(config.Nodes, server.Addr())
 	}
 	locker, closeClients, err := config.Open()
 	require.NoError(t, err)
-	lock := mustLock(t, locker)
-	awaitKey(t, servers)
+	lock := suite.MustLock(t, locker)
+	coretest.AwaitKey(t, servers)
 	stalled, resume := context.WithCancel(t.Context())
 	defer resume()
 	servers[2].Server().SetPreHook(func(*server.Peer, string, ...string) bool {
@@ -209,7 +210,8 @@ func TestConfigCloseWaitsForPendingReleases(t *testing.T) {
 
 	closed := make(chan error, 1)
 	go func() { closed <- closeClients() }()
-	assert.Never(t, func() bool { return len(closed) > 0 }, 50*tick, tick, "close did not wait")
+	isClosed := func() bool { return len(closed) > 0 }
+	assert.Never(t, isClosed, 50*coretest.Tick, coretest.Tick, "close did not wait")
 	resume()
 	require.NoError(t, <-closed)
 	assert.False(t, servers[2].Exists(key))
@@ -221,7 +223,7 @@ func TestConfigClientsFailFastWhenNodesAreDown(t *testing.T) {
 	for _, server := range servers {
 		server.Close()
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), waitFor)
+	ctx, cancel := context.WithTimeout(t.Context(), coretest.WaitFor)
 	defer cancel()
 
 	_, err := locker.TryLock(ctx, name, time.Hour)

@@ -21,13 +21,15 @@ const coreOptions = "internal/lockcore/options.go"
 // assertPrefix checks the prefix in the copy's code, in its tests and in what was printed.
 func (f *fixture) assertPrefix(prefix, out string) {
 	f.t.Helper()
+	tests := "lock_test.go"
 	if exists(f.path(coreOptions)) {
 		assert.Regexp(f.t, "KeyPrefix: +"+regexp.QuoteMeta(strconv.Quote(prefix)), f.read(coreOptions))
 		assert.Contains(f.t, f.read(smokeFile), strconv.Quote(prefix+"smoke-test"))
+		tests = "internal/lockcore/coretest/suite.go"
 	} else {
 		assert.Contains(f.t, f.read("lock.go"), ":= "+strconv.Quote(prefix))
 	}
-	assert.Contains(f.t, f.read("lock_test.go"), " = "+strconv.Quote(prefix+"order:1"))
+	assert.Contains(f.t, f.read(tests), " = "+strconv.Quote(prefix+"order:1"))
 	assert.Contains(f.t, out, `named "invoice" has the Redis key `+strconv.Quote(prefix+"invoice"))
 }
 
