@@ -3,7 +3,7 @@
 // A client that finds the lock busy joins a queue in Redis. A release wakes the first waiter
 // through pub/sub, and that waiter acquires the lock with its own command. Waiters also poll, which
 // refreshes their queue entries and makes up for lost messages. While the lock is held, a watchdog
-// goroutine renews its lease.
+// renews its lease.
 //
 // Create a [Locker] with [New], and run the critical section in [Locker.Do]:
 //

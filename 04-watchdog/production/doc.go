@@ -1,7 +1,7 @@
 // Package watchdog is chapter 4: a Redis lock that renews its lease and reports its loss.
 //
-// While the lock is held, a watchdog goroutine keeps resetting the key's TTL. A crashed holder's
-// key therefore expires soon, and a live holder can work for as long as it needs.
+// While the lock is held, a watchdog keeps resetting the key's TTL. A crashed holder's key
+// therefore expires soon, and a live holder can work for as long as it needs.
 //
 // Create a [Locker] with [New], and run the critical section in [Locker.Do]:
 //

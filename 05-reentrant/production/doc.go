@@ -2,7 +2,7 @@
 //
 // [WithOwner] puts an owner into a context. Acquisitions with the same owner do not block each
 // other, and the lock is free when all of them have been released. Without an owner the lock is not
-// reentrant. A watchdog goroutine renews the lease of each acquisition.
+// reentrant. A watchdog renews the lease of each acquisition.
 //
 // Create a [Locker] with [New], and run the critical section in [Locker.Do]:
 //

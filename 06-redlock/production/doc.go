@@ -2,7 +2,7 @@
 //
 // Replication is asynchronous, so a failover can lose a lock that is stored on one server. Here a
 // client holds the lock while a majority of the nodes store its token, and a minority may fail.
-// While the lock is held, a watchdog goroutine renews its lease.
+// While the lock is held, a watchdog renews its lease.
 //
 // Create a [Locker] with [New], and run the critical section in [Locker.Do]:
 //

@@ -3,7 +3,7 @@
 // No lock can stop a holder that pauses past its deadline and then writes. [Lock.Fence] returns a
 // number that increases with each acquisition, so that the storage can reject the stale write;
 // [Guard] is such a storage. The lock is held on a majority of independent Redis nodes, which may
-// be just one, and a watchdog goroutine renews its lease.
+// be just one, and a watchdog renews its lease.
 //
 // Create a [Locker] with [New], and run the critical section in [Locker.Do]:
 //

@@ -21,11 +21,12 @@ type Lease interface {
 type Hold struct {
 	lockcore.Hold
 	opts  *Options
-	lease Lease // used by renewLoop until renewDone is closed, then by Unlock
 	ctx   *leaseContext
+	lease Lease // renewals use it in turn, and Unlock after they have stopped
 
-	extensions chan extension // from Extend to renewLoop
-	renewDone  chan struct{}  // closed when renewLoop has returned
+	turn  chan struct{} // held during a renewal; guards the fields below
+	timer *time.Timer   // starts the next scheduled renewal
+	ttl   time.Duration // of scheduled renewals
 }
 
 // Begin starts renewing a lease that call has acquired. The holder's context has the values of ctx.
@@ -33,11 +34,9 @@ func (h *Hold) Begin(ctx context.Context, call *lockcore.Call, opts *Options, le
 	h.Hold.Begin(call, lease)
 	h.opts = opts
 	h.lease = lease
-	h.extensions = make(chan extension)
-	h.renewDone = make(chan struct{})
 	h.ctx = newLeaseContext(ctx, lease.Validity(), opts.maxHold())
 	lease.Watch(h.ctx.setValidity)
-	go h.renewLoop(call.TTL)
+	h.startWatchdog(call.TTL)
 }
 
 // Until returns the lease's current deadline.

@@ -11,42 +11,46 @@ import (
 // minRetryDelay keeps failing renewals from spinning as the deadline approaches.
 const minRetryDelay = 10 * time.Millisecond
 
+// startWatchdog schedules the first renewal. Between renewals, a lock has no goroutine.
+func (h *Hold) startWatchdog(ttl time.Duration) {
+	h.turn = make(chan struct{}, 1)
+	h.turn <- struct{}{} // the timer can fire before it has been assigned
+	defer h.endTurn()
+	h.ttl = ttl
+	h.timer = time.AfterFunc(h.nextRenewal(), h.renewOnSchedule)
+}
+
 // stopWatchdog cancels the holder's context and waits until renewal has stopped.
 func (h *Hold) stopWatchdog() {
 	h.ctx.stop()
-	<-h.renewDone
+	h.turn <- struct{}{}
+	defer h.endTurn()
+	h.timer.Stop()
 }
 
-// renewLoop renews the lease until the lock is released or lost. It also executes calls to Extend,
-// so that only one renewal is in progress at a time.
+func (h *Hold) endTurn() { <-h.turn }
+
+// renewOnSchedule renews the lease and schedules the next renewal.
 //
-// A failed renewal is not a loss, because the key remains until its TTL runs out. The loop retries,
+// A failed renewal is not a loss, because the key remains until its TTL runs out. It is retried,
 // and leaseContext enforces the deadline.
-func (h *Hold) renewLoop(ttl time.Duration) {
-	defer close(h.renewDone)
-	delay := h.nextRenewal(ttl)
-	for {
-		select {
-		case <-h.ctx.Done():
-			return
+func (h *Hold) renewOnSchedule() {
+	h.turn <- struct{}{}
+	defer h.endTurn()
 
-		case <-time.After(delay):
-			err := h.renew(h.ctx, ttl, h.opts.scheduledTimeout(h.ctx.validity()))
-			h.ctx.recordRenewal(err)
-			delay = h.nextRenewal(ttl)
-			if errors.As(err, new(lockcore.TimeoutError)) {
-				delay = minRetryDelay // the timeout has served as the backoff
-			}
+	err := h.renew(h.ctx, h.ttl, h.opts.scheduledTimeout(h.ctx.validity()))
+	h.ctx.recordRenewal(err)
+	if errors.As(err, new(lockcore.TimeoutError)) {
+		h.schedule(minRetryDelay) // the timeout has served as the backoff
+		return
+	}
+	h.schedule(h.nextRenewal())
+}
 
-		case ext := <-h.extensions:
-			err := h.renew(ext.ctx, ext.ttl, h.extensionTimeout(ext.ttl))
-			h.ctx.recordRenewal(err)
-			if err == nil || ext.ttl < ttl { // Redis may have applied a shorter TTL despite err
-				ttl = ext.ttl
-			}
-			delay = h.nextRenewal(ttl)
-			ext.result <- err
-		}
+// schedule sets the timer, unless the lock has been released or lost.
+func (h *Hold) schedule(delay time.Duration) {
+	if h.ctx.Err() == nil {
+		h.timer.Reset(delay)
 	}
 }
 
@@ -66,12 +70,12 @@ func (h *Hold) renew(ctx context.Context, ttl, timeout time.Duration) error {
 	return h.lease.Renew(ctx, ttl)
 }
 
-// nextRenewal returns how long to wait before renewing with the given TTL.
-func (h *Hold) nextRenewal(ttl time.Duration) time.Duration {
+// nextRenewal returns how long to wait before the next scheduled renewal.
+func (h *Hold) nextRenewal() time.Duration {
 	valid := h.ctx.validity()
 	if valid.Reaches(h.ctx.holdLimit) {
 		// The lease cannot grow any more, but a renewal still detects a lost key.
-		return h.opts.renewInterval(ttl)
+		return h.opts.renewInterval(h.ttl)
 	}
 	return renewalDelay(time.Now(), valid, h.opts.renewInterval(valid.TTL))
 }
@@ -87,20 +91,8 @@ func renewalDelay(now time.Time, valid lockcore.Validity, interval time.Duration
 	return max(min(interval, remaining/3), minRetryDelay)
 }
 
-// extensionTimeout returns the timeout of a call to Extend. It leaves time for another renewal
-// under both the current and the new TTL.
-func (h *Hold) extensionTimeout(ttl time.Duration) time.Duration {
-	return h.opts.renewTimeout(min(ttl, h.ctx.validity().TTL))
-}
-
-// An extension is a call to Extend that renewLoop executes.
-type extension struct {
-	ctx    context.Context
-	ttl    time.Duration
-	result chan error // buffered, because the caller may stop waiting
-}
-
-// requestExtension passes an extension to renewLoop and waits for the result.
+// requestExtension waits for its turn and extends the lease. That runs in a goroutine, because it
+// must finish even if the caller stops waiting.
 func (h *Hold) requestExtension(ctx context.Context, ttl time.Duration) error {
 	if err := h.opts.Validate(ttl); err != nil {
 		return err
@@ -108,18 +100,36 @@ func (h *Hold) requestExtension(ctx context.Context, ttl time.Duration) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	ext := extension{ctx: ctx, ttl: ttl, result: make(chan error, 1)}
 	select {
-	case h.extensions <- ext:
+	case h.turn <- struct{}{}:
 	case <-h.ctx.Done():
 		return lockcore.ErrNotHeld
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	result := make(chan error, 1)
+	go func() {
+		defer h.endTurn()
+		result <- h.extend(ctx, ttl)
+	}()
 	select {
-	case err := <-ext.result:
+	case err := <-result:
 		return err
 	case <-ctx.Done():
 		return lockcore.MarkUnknownOutcome(ctx.Err())
 	}
+}
+
+// extend renews the lease with a new TTL, in place of the next scheduled renewal.
+func (h *Hold) extend(ctx context.Context, ttl time.Duration) error {
+	h.timer.Stop()
+	// The timeout leaves time for another renewal under both the current and the new TTL.
+	timeout := h.opts.renewTimeout(min(ttl, h.ctx.validity().TTL))
+	err := h.renew(ctx, ttl, timeout)
+	h.ctx.recordRenewal(err)
+	if err == nil || ttl < h.ttl { // Redis may have applied a shorter TTL despite err
+		h.ttl = ttl
+	}
+	h.schedule(h.nextRenewal())
+	return err
 }

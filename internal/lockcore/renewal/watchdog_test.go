@@ -40,7 +40,7 @@ func TestRenewalDelay(t *testing.T) {
 	}
 }
 
-// The watchdog exits when the lock is lost, and Do reports a loss that no timer has seen yet.
+// The watchdog stops when the lock is lost, and Do reports a loss that no timer has seen yet.
 // Covers W1 in docs/faults.md.
 func TestLossStopsWatchdogAndFailsDo(t *testing.T) {
 	server := miniredis.RunT(t)
@@ -61,7 +61,7 @@ func TestLossStopsWatchdogAndFailsDo(t *testing.T) {
 	err := deleted.Run(t.Context(), func(ctx context.Context) error {
 		server.Del(opts.RedisKey("deleted"))
 		assert.ErrorIs(t, deleted.Extend(ctx, time.Minute), lockcore.ErrExpired)
-		<-deleted.renewDone
+		assert.False(t, deleted.timer.Stop(), "a renewal is still scheduled")
 		return nil
 	})
 	assert.ErrorIs(t, err, lockcore.ErrLockLost)
