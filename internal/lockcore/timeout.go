@@ -58,6 +58,7 @@ func NoReplyError(ctx context.Context, rdb redis.UniversalClient) error {
 // poolExhausted reports whether all of the client's connections are in use. It returns false for
 // clients that have several pools.
 func poolExhausted(rdb redis.UniversalClient) bool {
+	defer func() { _ = recover() }() // the result is only a hint, and no caller may be waiting
 	client, ok := rdb.(interface{ Options() *redis.Options })
 	if !ok {
 		return false

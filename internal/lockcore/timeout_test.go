@@ -7,6 +7,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 )
 
@@ -43,4 +44,14 @@ func TestNoReplyErrorDoesNotBlockOnStaleDeadline(t *testing.T) {
 		err := NoReplyError(staleDeadline{context.Background()}, nil)
 		assert.ErrorIs(t, err, context.DeadlineExceeded)
 	})
+}
+
+// brokenStats is a wrapper or a mock whose PoolStats panics.
+type brokenStats struct{ redis.UniversalClient }
+
+func (brokenStats) Options() *redis.Options { return &redis.Options{} }
+
+// A rollback looks at the pool on a goroutine where no caller can recover.
+func TestPanicInPoolStatsIsContained(t *testing.T) {
+	assert.False(t, poolExhausted(brokenStats{}))
 }
