@@ -4,7 +4,7 @@ import "example.com/redislock/internal/lockcore"
 
 // Sentinel errors, for use with [errors.Is].
 var (
-	// ErrNotAcquired means that another client holds the lock.
+	// ErrNotAcquired means that another client holds the lock, or is queued for it.
 	ErrNotAcquired = lockcore.ErrNotAcquired
 
 	// ErrNotHeld means that the lock has been released or lost.

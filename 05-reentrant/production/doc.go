@@ -43,5 +43,5 @@
 //   - A delayed duplicate of an acquire that succeeded adds a token that nothing releases. It
 //     blocks other owners until this one neither holds nor acquires the lock for a whole TTL.
 //
-// Start reading at owner.go and scripts.go.
+// Start reading at owner.go, scripts.go and entry.go.
 package reentrant

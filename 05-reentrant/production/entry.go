@@ -21,7 +21,7 @@ type entry struct {
 	removedBySibling atomic.Bool // Redis has confirmed that one of them did
 }
 
-// adopt makes a new lease use the owner's list, instead of a key of its own.
+// adopt makes a new lease store its token in the owner's list.
 func (o *owner) adopt(lease *lockcore.Lease, call *lockcore.Call) {
 	e := &entry{owner: o, lease: lease, key: call.Key}
 	keys := []string{call.Key}

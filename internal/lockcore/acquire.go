@@ -89,7 +89,7 @@ func (l *Lease) rollback(ctx context.Context) {
 	req := l.AcquireRequest
 	req.AwaitAbandonedSends() // the release must not overtake the acquire
 	l.server.rollbacks.run(ctx, req.SentAt, l.call.Options.newRetryPolicy(), l.releaseAndWait)
-	l.OnOrphan() // again, because a list of orphans may have dropped this one meanwhile
+	l.OnOrphan() // again, because the reentrant lock remembers only the latest orphans
 }
 
 // releaseAndWait is like tryRelease, but also waits for any abandoned send to give up its

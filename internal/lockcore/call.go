@@ -22,7 +22,7 @@ func CheckCall(
 
 // A Call is one call of TryLock or Lock. Each of its attempts has a new lease.
 type Call struct {
-	Name    string
+	name    string
 	Key     string // in Redis
 	TTL     time.Duration
 	Options *Options
@@ -30,13 +30,13 @@ type Call struct {
 
 	// These are zero for TryLock.
 	Began     time.Time
-	EndOfWait time.Time // the limit, or the context's deadline if that is earlier
-	limit     time.Time // from Options.MaxWait
+	EndOfWait time.Time // when Options.MaxWait ends, or the context's deadline if that is earlier
+	limit     time.Time // when Options.MaxWait ends
 }
 
 // NewTryLockCall returns a call that makes one attempt.
 func (o *Options) NewTryLockCall(name string, ttl time.Duration) *Call {
-	return &Call{Name: name, Key: o.RedisKey(name), TTL: ttl, Options: o, Backoff: o.newBackoff()}
+	return &Call{name: name, Key: o.RedisKey(name), TTL: ttl, Options: o, Backoff: o.newBackoff()}
 }
 
 // NewLockCall returns a call for [Wait].
@@ -53,7 +53,7 @@ func (o *Options) NewLockCall(ctx context.Context, name string, ttl time.Duratio
 
 func (c *Call) isTryLock() bool { return c.limit.IsZero() }
 
-// retryPolicy returns the policy within one attempt.
+// retryPolicy returns the policy within one attempt on a single Redis.
 func (c *Call) retryPolicy() retryPolicy {
 	if !c.isTryLock() {
 		return retryPolicy{shouldRetry: isRetryable, backoff: c.Backoff}
@@ -70,7 +70,7 @@ func (c *Call) AttemptError(ctx context.Context, err error) error {
 	if errors.Is(err, ErrNotAcquired) {
 		return err
 	}
-	err = OpError("lock", c.Name, WithContextError(ctx, err))
+	err = OpError("lock", c.name, WithContextError(ctx, err))
 	if IsUnknownOutcome(err) {
 		return fmt.Errorf("%w; the key may stay locked for up to %v", err, c.TTL)
 	}

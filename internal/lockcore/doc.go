@@ -1,4 +1,4 @@
-// Package lockcore is what all production locks share: acquiring, renewing and releasing a key on
+// Package lockcore is what the production locks share: acquiring, renewing and releasing a key on
 // one Redis, despite lost replies and outages. A lock's own package documents the API.
 //
 // A [Call] of TryLock or Lock makes attempts, each with a new [Lease] on a [Server]. A lease sends

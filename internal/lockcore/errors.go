@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Each lock's package exports these errors, and documents them.
+// A lock's package exports those of these errors that it can return, and documents them.
 var (
 	ErrNotAcquired = errors.New("lock not acquired: somebody else holds it")
 	ErrNotHeld     = errors.New("lock not held")

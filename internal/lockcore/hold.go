@@ -30,7 +30,7 @@ type Hold struct {
 
 // Begin initializes the hold of a lease that call has acquired.
 func (h *Hold) Begin(call *Call, lease Acquired) {
-	*h = Hold{name: call.Name, token: lease.Token(), lease: lease, blocking: call.Options.Blocking}
+	*h = Hold{name: call.name, token: lease.Token(), lease: lease, blocking: call.Options.Blocking}
 }
 
 // Name returns the lock's name.
@@ -55,7 +55,8 @@ func (h *Hold) Unlock(ctx context.Context) error {
 	return err
 }
 
-// awaitRelease releases the lock, but stops waiting for the result if ctx is cancelled meanwhile.
+// awaitRelease releases the lock. Unless the hold is blocking, it stops waiting for the result if
+// ctx is cancelled meanwhile.
 func (h *Hold) awaitRelease(ctx context.Context) error {
 	if h.blocking || ctx.Done() == nil || ctx.Err() != nil {
 		return h.release(ctx) // there is no future cancellation to watch for

@@ -13,7 +13,7 @@ type Lease struct {
 	// These fields start as those of a plain SET NX lock. Other locks replace some of them.
 
 	AcquireRequest *Request              // replies with the holder's PTTL if the lock is busy
-	ParseGrant     func(reply any) error // checks any other reply to it, which may be too late
+	ParseGrant     func(reply any) error // checks a reply that is not busy; it may still be too late
 	ExtendScript   string                // takes the key, the token and the TTL
 	ReleaseRequest *Request              // reused, so that it remembers an unknown outcome
 
@@ -21,6 +21,7 @@ type Lease struct {
 	SendRelease func(context.Context) error
 
 	// OnOrphan is called, perhaps repeatedly, when the lease is over but its token may remain.
+	// The reentrant lock then lets the owner's other releases remove that token.
 	OnOrphan func()
 
 	server *Server
@@ -34,7 +35,7 @@ type Lease struct {
 	// still be executed at any time, overwriting a longer TTL that Redis has confirmed since.
 	maxTrustedTTL time.Duration
 
-	releaseSem     chan struct{} // guards the next two; unlike a mutex, waiting can time out
+	releaseSem     chan struct{} // held during SendRelease; unlike a mutex, waiting can time out
 	releaseSettled bool          // Redis has replied to the release
 	releaseErr     error         // the result, once settled
 

@@ -15,7 +15,7 @@ const Unlimited = time.Duration(math.MaxInt64)
 
 // Options holds a Locker's configuration. It does not change after New.
 type Options struct {
-	// Users set these. The With functions of each lock's package document them.
+	// The With functions of the locks' packages set and document these.
 	MinBackoff     time.Duration
 	MaxBackoff     time.Duration
 	Patience       time.Duration

@@ -9,8 +9,8 @@ import (
 // Replies of the scripts that act only if the key holds the caller's token.
 const (
 	ReplyOK          int64 = 1
-	ReplyNoKey       int64 = 0
-	ReplyOtherHolder int64 = -1
+	replyNoKey       int64 = 0
+	replyOtherHolder int64 = -1
 )
 
 // parseBusyReply returns a HeldError if the reply to an acquire says that the lock is busy.
@@ -23,7 +23,7 @@ func parseBusyReply(reply any) error {
 	return HeldError{Remaining: time.Duration(pttl+1) * time.Millisecond}
 }
 
-// parseGrant checks any other reply to acquireScript.
+// parseGrant checks a reply to acquireScript that is not busy.
 func parseGrant(reply any) error {
 	if reply != "OK" {
 		return UnexpectedReply(reply)
@@ -36,9 +36,9 @@ func ParseStatusReply(reply any) error {
 	switch reply {
 	case ReplyOK:
 		return nil
-	case ReplyNoKey:
+	case replyNoKey:
 		return ErrExpired
-	case ReplyOtherHolder:
+	case replyOtherHolder:
 		return ErrStolen
 	default:
 		return UnexpectedReply(reply)

@@ -53,8 +53,8 @@ func (r *Request) sendOnce(ctx context.Context) (any, error) {
 	return reply, err
 }
 
-// process runs the command in a goroutine, so that it can return as soon as ctx is done. By
-// default, go-redis ignores the context while it waits for a reply.
+// process sends the command. Unless the request is blocking, it uses a goroutine, so that it can
+// return as soon as ctx is done. By default, go-redis ignores the context while it awaits a reply.
 func (r *Request) process(ctx context.Context) (any, error) {
 	cmd := r.newCmd(ctx)
 	if r.blocking {

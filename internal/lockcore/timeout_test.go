@@ -22,8 +22,8 @@ func TestDeadlinePassesOnEitherClock(t *testing.T) {
 	assert.True(t, InFuture(soon))
 	assert.False(t, InFuture(afterSuspend))
 	assert.False(t, InFuture(afterClockSetBack))
-	assert.ErrorIs(t, ParseReleaseReply(ReplyOtherHolder, true, soon), ErrReleaseUnconfirmed)
-	assert.ErrorIs(t, ParseReleaseReply(ReplyOtherHolder, true, afterSuspend), ErrStolen)
+	assert.ErrorIs(t, ParseReleaseReply(replyOtherHolder, true, soon), ErrReleaseUnconfirmed)
+	assert.ErrorIs(t, ParseReleaseReply(replyOtherHolder, true, afterSuspend), ErrStolen)
 }
 
 // shiftWallClock moves the wall clock reading of t by whole seconds and keeps its monotonic

@@ -57,7 +57,7 @@ func (nodes Nodes) NewLease(call *lockcore.Call) (*Lease, error) {
 // Token returns the value that identifies the acquisition.
 func (q *Lease) Token() string { return q.token }
 
-// Node returns the lease on one node, so that its requests can be replaced before Acquire.
+// Node returns the lease on one node, so that its fields can be replaced before Acquire.
 func (q *Lease) Node(i int) *lockcore.Lease { return q.nodeLeases[i].lease }
 
 // Acquire creates the key on a quorum of the nodes. If it fails, it rolls back on all of them. Its

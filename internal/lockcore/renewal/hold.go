@@ -22,7 +22,7 @@ type Hold struct {
 	lockcore.Hold
 	opts  *Options
 	ctx   *leaseContext
-	lease Lease // renewals use it in turn, and Unlock after they have stopped
+	lease Lease // renewals use it in turn; it is released only after they have stopped
 
 	turn  chan struct{} // held during a renewal; guards the fields below
 	timer *time.Timer   // starts the next scheduled renewal

@@ -41,7 +41,7 @@ func (o *Options) renewInterval(ttl time.Duration) time.Duration {
 // renewTimeout returns the timeout of one renewal of a lease with the given TTL.
 func (o *Options) renewTimeout(ttl time.Duration) time.Duration {
 	timeout := min(lockcore.DefaultRequestTimeout, ttl/4)
-	if available := ttl - safetyMargin(ttl) - o.renewInterval(ttl); o.OnQuorum && available > 0 {
+	if available := ttl - o.SafetyMargin(ttl) - o.renewInterval(ttl); o.OnQuorum && available > 0 {
 		timeout = min(timeout, available)
 	}
 	return cmp.Or(o.RequestTimeout, timeout)
@@ -72,7 +72,7 @@ func (o *Options) Validate(ttl time.Duration) error {
 	if interval < 0 || timeout < 0 {
 		return fmt.Errorf("cannot renew a TTL of %v with a negative interval or timeout", ttl)
 	}
-	margin := safetyMargin(ttl)
+	margin := o.SafetyMargin(ttl)
 	if interval > ttl || timeout > ttl-margin-interval { // a sum could overflow
 		return fmt.Errorf("a TTL of %v is too short to renew: it must cover the interval (%v), "+
 			"the request timeout (%v) and the safety margin (%v)", ttl, interval, timeout, margin)
