@@ -109,6 +109,20 @@ func TestQueuesNeverCollide(t *testing.T) {
 	}
 }
 
+func TestQueueKeysAreReserved(t *testing.T) {
+	server, client := coretest.StartRedis(t)
+	locker := suite.NewLocker(t, client, fair.WithKeyPrefix(""))
+	for _, name := range []string{"queue:{a}", "places:{a}"} {
+		_, err := locker.TryLock(t.Context(), name, ttl)
+		assert.ErrorContains(t, err, "reserved", name)
+	}
+	assert.Zero(t, server.CommandCount())
+
+	lock, err := locker.TryLock(t.Context(), "queue:a", ttl)
+	require.NoError(t, err, "without a hash tag, no queue has that key")
+	assert.NoError(t, lock.Unlock(t.Context()))
+}
+
 // startWaiter starts a goroutine that waits for the lock and then holds it, until stop is called
 // or the test ends. stop returns the waiter's error.
 func startWaiter(t *testing.T, locker *fair.Locker, name string) (stop func() error) {

@@ -118,6 +118,17 @@ func TestFenceCountersNeverCollide(t *testing.T) {
 	}
 }
 
+func TestCounterKeysAreReserved(t *testing.T) {
+	_, client := coretest.StartRedis(t)
+	locker := suite.NewLocker(t, client, failover.WithKeyPrefix(""))
+	_, err := locker.TryLock(t.Context(), locker.CounterKey("a"), ttl)
+	assert.ErrorContains(t, err, "reserved")
+
+	lock, err := locker.TryLock(t.Context(), "fence:a", ttl)
+	require.NoError(t, err, "without a hash tag, no counter has that key")
+	assert.NoError(t, lock.Unlock(t.Context()))
+}
+
 func TestGuardRejectsLowerTokens(t *testing.T) {
 	ctx := t.Context()
 	_, client := coretest.StartRedis(t)

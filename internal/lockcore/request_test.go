@@ -34,3 +34,11 @@ func TestRequestReturnsWhilePoolStatsBlocks(t *testing.T) {
 		assert.ErrorIs(t, err, context.DeadlineExceeded)
 	})
 }
+
+func TestRequestWithADoneContextIsNotSent(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	req := NewRequest(fakeClient{process: func(*noRetryCmd) error { return nil }}, "script", nil)
+	_, _ = req.Send(ctx)
+	assert.Zero(t, req.SentAt)
+}

@@ -77,6 +77,15 @@ func TestBackoffDoublesUpToMaximum(t *testing.T) {
 	}
 }
 
+func TestBackoffSkipsAndResets(t *testing.T) {
+	opts := Options{MinBackoff: time.Second, MaxBackoff: time.Hour}
+	b := opts.newBackoff()
+	b.SkipToMaximum()
+	assert.GreaterOrEqual(t, b.Next(), time.Hour/2)
+	b.Reset()
+	assert.LessOrEqual(t, b.Next(), time.Second)
+}
+
 func TestPatienceCountsFromFirstFailure(t *testing.T) {
 	outage := retryableError{io.EOF}
 	attempts := []struct {

@@ -54,4 +54,5 @@ func (brokenStats) Options() *redis.Options { return &redis.Options{} }
 // A rollback looks at the pool on a goroutine where no caller can recover.
 func TestPanicInPoolStatsIsContained(t *testing.T) {
 	assert.False(t, poolExhausted(brokenStats{}))
+	assert.Zero(t, countIdleConns(context.Background(), brokenStats{}))
 }

@@ -22,7 +22,7 @@ func TestTryLockDoesNotWaitForRollback(t *testing.T) {
 		node.Crash()
 		_, err := saferelease.New(w.AddClient("A", node).Redis()).TryLock(ctx, "order:1", ttl)
 		require.Error(w, err)
-		require.LessOrEqual(w, w.Now(), 2*time.Second)
+		require.Equal(w, 2*time.Second, w.Now())
 	})
 }
 

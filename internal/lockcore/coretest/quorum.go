@@ -20,6 +20,7 @@ func (s Suite[K, L, O]) RunQuorum(t *testing.T) {
 	t.Run("QuorumNeedsMoreThanHalf", s.quorumNeedsMoreThanHalf)
 	t.Run("QuorumToleratesOnlyMinorityOutage", s.quorumToleratesOnlyMinorityOutage)
 	t.Run("QuorumLossCancelsContext", s.quorumLossCancelsContext)
+	t.Run("LateRenewalShortensItsTimeout", s.lateRenewalShortensItsTimeout)
 	t.Run("NewRejectsInvalidNodes", s.newRejectsInvalidNodes)
 }
 
@@ -83,6 +84,15 @@ func (s Suite[K, L, O]) quorumLossCancelsContext(t *testing.T) {
 	assert.ErrorIs(t, lock.Extend(t.Context(), TTL), lockcore.ErrNotHeld)
 	awaitDone(t, lock.Context())
 	assert.ErrorIs(t, context.Cause(lock.Context()), lockcore.ErrLockLost)
+}
+
+// A lock on a single Redis rejects this interval, which leaves less than the default timeout.
+func (s Suite[K, L, O]) lateRenewalShortensItsTimeout(t *testing.T) {
+	_, client := StartRedis(t)
+	locker := s.NewLocker(t, client, s.WithRequestTimeout(0), s.WithRenewEvery(TTL-time.Second))
+	lock, err := locker.Lock(t.Context(), Name, TTL)
+	require.NoError(t, err)
+	assert.NoError(t, lock.Unlock(t.Context()))
 }
 
 func (s Suite[K, L, O]) newRejectsInvalidNodes(t *testing.T) {

@@ -88,4 +88,8 @@ func TestQuorumValidity(t *testing.T) {
 	assert.Equal(t, long, quorumValidity([]lockcore.Validity{long, short, long}))
 	assert.Equal(t, short, quorumValidity([]lockcore.Validity{{}, long, short}))
 	assert.Equal(t, lost, quorumValidity([]lockcore.Validity{lost, {}, long}))
+
+	gone := lockcore.Validity{Start: now.Add(-time.Second), LossErr: expired}
+	valid := quorumValidity([]lockcore.Validity{long, long, lost, gone, gone})
+	assert.Equal(t, expired, valid.LossErr, "the reason that most nodes give")
 }

@@ -2,6 +2,7 @@ package renewal
 
 import (
 	"context"
+	"io"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -13,9 +14,10 @@ import (
 	"example.com/redislock/internal/lockcore"
 )
 
-// fakeLease always succeeds. It ignores cancellation, like a renewal that is slow to notice it.
+// fakeLease succeeds unless it has a fault. It ignores cancellation, like a renewal that is slow to notice it.
 type fakeLease struct {
 	latency  time.Duration
+	fault    func() error // optional; replaces each renewal
 	onChange func(lockcore.Validity)
 	renewals atomic.Int32
 	busy     atomic.Bool
@@ -28,6 +30,9 @@ func (l *fakeLease) Watch(onChange func(lockcore.Validity)) { l.onChange = onCha
 
 func (l *fakeLease) Renew(_ context.Context, ttl time.Duration) error {
 	l.renewals.Add(1)
+	if l.fault != nil {
+		return l.fault()
+	}
 	sentAt := time.Now()
 	l.roundTrip()
 	l.onChange(newValidity(sentAt, ttl))
@@ -104,5 +109,39 @@ func TestAbandonedExtendKeepsItsTurn(t *testing.T) {
 		assert.False(t, lease.overlap.Load())
 		assert.Less(t, time.Until(h.Until()), time.Minute)
 		require.NoError(t, h.Unlock(t.Context()))
+	})
+}
+
+func TestNothingIsSentAfterALossOrACancellation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		lease := &fakeLease{}
+		h := begin(lease)
+		cancelled, cancel := context.WithCancel(t.Context())
+		cancel()
+		for range 20 { // select chooses at random
+			assert.ErrorIs(t, h.Extend(cancelled, time.Minute), context.Canceled)
+		}
+		simulatePause(h.ctx)
+		time.Sleep(time.Minute)
+		assert.Zero(t, lease.renewals.Load())
+	})
+}
+
+func TestLossNamesAFailedExtend(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := begin(&fakeLease{fault: func() error { return io.EOF }})
+		require.ErrorIs(t, h.Extend(t.Context(), time.Minute), io.EOF)
+		simulatePause(h.ctx)
+		assert.ErrorIs(t, h.ctx.cause(), io.EOF)
+	})
+}
+
+func TestExtendResumesAHooksPanic(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := begin(&fakeLease{fault: func() (err error) {
+			defer lockcore.CapturePanic(&err)
+			panic("bug")
+		}})
+		assert.PanicsWithValue(t, "bug", func() { _ = h.Extend(t.Context(), time.Minute) })
 	})
 }
