@@ -10,30 +10,40 @@ import (
 // findConflicts describes the user's files that would stay, but cannot be compiled with the bundle.
 // It also names those that may be another lock.
 func findConflicts(p *plan) (found, conflicting []string) {
-	b := p.bundle
+	for _, dir := range dirsOf(p.bundle.files.Names()) {
+		inDir, files := p.conflictsIn(dir)
+		found = append(found, inDir...)
+		conflicting = append(conflicting, files...)
+	}
+	return found, conflicting
+}
+
+func (p *plan) conflictsIn(dir string) (found, conflicting []string) {
+	var ours string // the name of the copied package
 	declaredIn := map[string]string{}
-	for name, text := range b.files {
-		if path.Dir(name) != "." || path.Ext(name) != ".go" {
+	for name, text := range p.bundle.files {
+		if path.Dir(name) != dir || path.Ext(name) != ".go" {
 			continue
 		}
+		ours = strings.TrimSuffix(gosource.PackageName(text), "_test")
 		for _, id := range declaredNames(text) {
 			declaredIn[id] = name
 		}
 	}
-	files := p.dest.goFiles()
+	files := p.dest.goFiles(dir)
 	for _, name := range p.existing {
 		delete(files, name)
 	}
 
 	for _, name := range files.Names() {
 		pkg := gosource.PackageName(files[name])
-		if strings.TrimSuffix(pkg, "_test") != b.packageName {
-			found = append(found, name+" is in package "+pkg+", not "+b.packageName)
+		if strings.TrimSuffix(pkg, "_test") != ours {
+			found = append(found, name+" is in package "+pkg+", not "+ours)
 			if pkg != "main" {
 				conflicting = append(conflicting, name)
 			}
 		}
-		for _, id := range declaredNames(renamePackage(files[name], b.packageName)) {
+		for _, id := range declaredNames(renamePackage(files[name], ours)) {
 			if other, ok := declaredIn[id]; ok {
 				found = append(found, name+" and "+other+" both declare "+id)
 				conflicting = append(conflicting, name)

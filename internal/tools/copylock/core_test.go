@@ -124,3 +124,31 @@ func TestEditedPrefixIsKeptInAFileThatHasChangedSince(t *testing.T) {
 		require.Equal(t, edited, f.read("_lift-backup/1/options.go"))
 	}
 }
+
+func TestOwnFilesInTheCoreAreReportedIfTheyConflict(t *testing.T) {
+	for text, want := range map[string]string{
+		"package mycore\n":                        "internal/lockcore/mine.go is in package mycore, not",
+		"package lockcore\n\nfunc OpError() {}\n": "internal/lockcore/errors.go both declare",
+		"package lockcore\n\nfunc New() {}\n":     "",
+	} {
+		f := newRealFixture(t)
+		f.write("internal/lockcore/mine.go", text)
+		_, err := f.lift(Options{})
+		if want == "" {
+			assert.NoError(t, err)
+			continue
+		}
+		require.Error(t, err)
+		assert.Contains(t, strings.Join(strings.Fields(err.Error()), " "), want)
+	}
+}
+
+func TestAnotherEditedDefaultNeedsNoPrefix(t *testing.T) {
+	f := newRealFixture(t)
+	f.mustLift(Options{KeyPrefix: new("shop:")})
+	f.edit(coreOptions, "5 * time.Second", "9 * time.Second")
+	out := f.mustLift(Options{Force: true})
+	f.assertPrefix("shop:", out)
+	assert.NotContains(t, out, "WARNING")
+	assert.FileExists(t, f.path("_lift-backup/1/"+coreOptions))
+}

@@ -85,14 +85,14 @@ func (d destination) importPath() string {
 	return path.Join(d.goMod.Module.Mod.Path, d.relative)
 }
 
-// goFiles returns the Go files that a build or test of the destination would compile. It is used
+// goFiles returns the Go files in a directory of DEST that a build or test would compile. It is used
 // only for defaults and warnings, so it skips what it cannot read.
-func (d destination) goFiles() gosource.Files {
+func (d destination) goFiles(dir string) gosource.Files {
 	files := gosource.Files{}
-	entries, _ := os.ReadDir(d.path("."))
+	entries, _ := os.ReadDir(d.path(dir))
 	for _, entry := range entries {
-		name := entry.Name()
-		if included, _ := build.Default.MatchFile(d.path("."), name); !included {
+		name := path.Join(dir, entry.Name())
+		if included, _ := build.Default.MatchFile(d.path(dir), entry.Name()); !included {
 			continue
 		}
 		if text, err := gosource.ReadText(d.path(name)); err == nil && gosource.PackageName(text) != "" {
@@ -104,7 +104,7 @@ func (d destination) goFiles() gosource.Files {
 
 // packageName returns the name of the package that is already in the destination, if any.
 func (d destination) packageName() string {
-	files := d.goFiles()
+	files := d.goFiles(".")
 	if len(files) == 0 {
 		return ""
 	}

@@ -29,7 +29,7 @@ func findEarlierLock(p *plan) earlierLock {
 	if !slices.ContainsFunc(displaced, isLockCode) && !slices.Contains(displaced, manifestFile) {
 		return otherLock(p.dest)
 	}
-	files := p.dest.goFiles()
+	files := p.dest.goFiles(".")
 	maps.DeleteFunc(files, func(name, _ string) bool { return !slices.Contains(displaced, name) })
 	for _, name := range p.existing {
 		if inCore(name) {
@@ -67,7 +67,7 @@ var setIfMissing = regexp.MustCompile(`(?i)setnx|["']nx["']`)
 
 // otherLock looks for a lock that a first copy does not displace, but may be meant to replace.
 func otherLock(dest destination) earlierLock {
-	files := dest.goFiles()
+	files := dest.goFiles(".")
 	for _, name := range files.Names() {
 		if isLockCode(name) && setIfMissing.MatchString(files[name]) {
 			return earlierLock{doubt: name + " uses SET NX, so it may be a lock of your own"}

@@ -65,7 +65,7 @@ func (b *bundle) hasAllKeyCode(text string) bool {
 func essence(d gosource.Decl) string {
 	code := d.String()
 	if pattern, ok := prefixPatterns[d.Name]; ok {
-		code = pattern.ReplaceAllString(code, " PREFIX ")
+		code = pattern.ReplaceAllString(code, " _ ")
 	}
 	return tokens(code)
 }
