@@ -1,4 +1,4 @@
-// Package fair is chapter 4's lock with a FIFO queue: clients acquire it in order of arrival.
+// Package fair is a Redis lock with a FIFO queue: clients acquire it in order of arrival.
 //
 // A client that finds the lock busy joins a queue in Redis. A release wakes the first waiter
 // through pub/sub, and that waiter acquires the lock with its own command. Waiters also poll, which
