@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/redislock/internal/resp"
 	"example.com/redislock/internal/sim"
 )
 
@@ -106,9 +107,12 @@ func (w watchdog) expectCancelledBeforeExpiry(causes lateCauses) {
 }
 
 // pauseBeforeRenewal returns when A is about to send its next command.
-func (w watchdog) pauseBeforeRenewal() {
+func (w watchdog) pauseBeforeRenewal() { w.pauseAtRenewal(w.trial.a.PauseBefore) }
+
+// pauseAtRenewal returns when pause has stopped A at its next command.
+func (w watchdog) pauseAtRenewal(pause func(resp.Match)) {
 	var paused atomic.Bool
-	w.trial.a.PauseBefore(func([]string) bool {
+	pause(func([]string) bool {
 		paused.Store(true)
 		return true
 	})
@@ -170,14 +174,22 @@ func (l lock) stopsRenewing(tr *trial) {
 	tr.sleep(ttl)
 	tr.expectTTL(tr.node, 0)
 
-	// A cancellation during a renewal also shows the race detector the code that follows both.
-	w = l.acquireAndWatch(tr, tr.a.newHold())
-	w.pauseBeforeRenewal()
-	tr.a.note("cancels ctx")
-	w.stop()
-	tr.a.Resume()
-	tr.sleep(ttl + time.Second)
-	tr.expectTTL(tr.node, 0)
+	cancelDuringRenewal := func(pause func(resp.Match)) {
+		w := l.acquireAndWatch(tr, tr.a.newHold())
+		w.pauseAtRenewal(pause)
+		tr.a.note("cancels ctx")
+		w.stop()
+		tr.a.Resume()
+		tr.sleep(ttl + time.Second)
+		tr.expectTTL(tr.node, 0)
+	}
+	cancelDuringRenewal(tr.a.PauseBefore)
+
+	// This shows the race detector the code that follows both a cancellation and a renewal. It soon
+	// forgets a goroutine that has ended, so it needs the two close together, and many chances.
+	for range 16 {
+		cancelDuringRenewal(tr.a.PauseAfter)
+	}
 }
 
 func (l lock) survivesOutage(tr *trial) {
