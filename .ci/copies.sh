@@ -39,11 +39,12 @@ copy_lock() {
 }
 
 # run_copied_tests fails if a package has no tests, as when a build constraint leaves them out.
+# coretest holds the tests that a production lock runs.
 run_copied_tests() {
   test -z "$(gofmt -l internal)"
   go vet ./...
   go test ./... | tee test.log
-  [ "$(grep -c '^ok' test.log)" -eq "$(go list ./... | wc -l)" ]
+  [ "$(grep -c '^ok' test.log)" -eq "$(go list ./... | grep -cv '/coretest$')" ]
 }
 
 # test_copies VERSION [REQUIREMENT...] copies each lock.go into a module that already requires that
