@@ -44,9 +44,9 @@
 //     is also lost when Redis loses its data, and can be during a slot migration.
 //   - A waiter can lose its position if it cannot reach Redis for the TTL of its entry (see
 //     [WithBackoff]), or if the reply that grants it the lock misses the request timeout.
-//   - A waiter gives up its position about two round trips before its deadline or [WithMaxWait].
-//     In a rush, the winner is a call whose wait is nearly over, so a deadline on Do leaves its
-//     work almost no time. Limit the wait with WithMaxWait instead.
+//   - A waiter gives up its position two round trips and 5 ms before its deadline or
+//     [WithMaxWait]. In a rush, the winner is a call whose wait is nearly over, so a deadline on Do
+//     leaves its work almost no time. Limit the wait with WithMaxWait instead.
 //   - A cancellation without a deadline gives no notice. If every waiter is cancelled just before
 //     its turn, the lock can stay free, so set WithMaxWait below the callers' own timeout.
 //   - While its slot migrates, TryLock can fail with TRYAGAIN, and Lock takes one attempt longer.

@@ -17,6 +17,8 @@ const (
 	entryTTL = 3 * time.Second
 	// maxIdle is how long the lock may be free while a client waits: one poll, plus a retry.
 	maxIdle = 600 * time.Millisecond
+	// exitLead is how long before its deadline a waiter leaves the queue, without any latency.
+	exitLead = 5 * time.Millisecond
 )
 
 // waiter is the state of a pending Lock call, reconstructed from the history.
@@ -54,7 +56,7 @@ func checkFairness(history *sim.History) []string {
 
 func (c *fairnessChecker) trackWaiter(e sim.Event) {
 	if e.Kind == sim.Call {
-		c.waiters[e.Client] = &waiter{deadline: e.At + e.TTL}
+		c.waiters[e.Client] = &waiter{deadline: e.At + e.TTL - exitLead}
 		return
 	}
 	w, waiting := c.waiters[e.Client]
@@ -130,6 +132,6 @@ func TestCheckerAllowsOvertakingOnlyAWaiterThatTimedOut(t *testing.T) {
 		}})
 	}
 
-	assert.Empty(t, overtake(time.Second))
-	assert.Len(t, overtake(time.Minute), 1)
+	assert.Empty(t, overtake(time.Second+exitLead))
+	assert.Len(t, overtake(time.Second+exitLead+time.Millisecond), 1)
 }
