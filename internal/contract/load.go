@@ -40,7 +40,6 @@ var (
 )
 
 // loadCases cover how many commands waiters send to Redis.
-// A name starts with the ID of its fault in docs/faults.md, if it has one.
 func loadCases(size loadSize) []testCase {
 	return []testCase{
 		{

@@ -15,7 +15,6 @@ import (
 )
 
 // renewalCases cover when the watchdog renews a lease, and how it retries.
-// A name starts with the ID of its fault in docs/faults.md, if it has one.
 var renewalCases = []testCase{
 	{
 		name:        "renews_every_third_of_the_ttl",

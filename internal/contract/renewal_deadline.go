@@ -14,7 +14,6 @@ import (
 )
 
 // deadlineCases cover when and why the holder's context is cancelled.
-// A name starts with the ID of its fault in docs/faults.md, if it has one.
 var deadlineCases = []testCase{
 	{
 		name: "C6_panic_in_a_renewal_becomes_the_cause",

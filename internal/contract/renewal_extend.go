@@ -13,7 +13,6 @@ import (
 )
 
 // extendCases cover Lock.Extend.
-// A name starts with the ID of its fault in docs/faults.md, if it has one.
 var extendCases = []testCase{
 	{
 		name:        "extend_lengthens_the_lease",

@@ -24,7 +24,6 @@ func RunStress(t *testing.T, ch locks.Chapter) {
 }
 
 // stressCases send too many commands for the simulator, so a go-redis hook replies instead.
-// A name starts with the ID of its fault in docs/faults.md, if it has one.
 var stressCases = []testCase{
 	{
 		name: "C1_outage_causes_no_retry_storm",

@@ -13,7 +13,6 @@ import (
 )
 
 // renewalUnlockCases cover Unlock on a lock that has a watchdog.
-// A name starts with the ID of its fault in docs/faults.md, if it has one.
 var renewalUnlockCases = []testCase{
 	{
 		name: "concurrent_unlock_and_extend",

@@ -52,9 +52,6 @@ var kinds = map[string]kind{
 	// The exercise of the page's chapter.
 	"exercise": {usage: "exercise", render: (*generator).exercise},
 
-	// The tests for one section of docs/faults.md: "faults R" lists those for R1, R2 and so on.
-	"faults": {usage: "faults LETTER", minArgs: 1, render: (*generator).faults},
-
 	// A go test command and its output.
 	"output": {usage: "output go test ARGS", minArgs: 3, render: (*generator).output},
 }
