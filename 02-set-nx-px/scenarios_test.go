@@ -7,7 +7,7 @@ package setnxpx_test
 import (
 	"testing"
 
-	"example.com/redislock/internal/story"
+	"example.com/redislock/internal/harness/story"
 )
 
 func TestMain(m *testing.M) { story.Main(m) }

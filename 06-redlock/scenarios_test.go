@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/redislock/internal/story"
+	"example.com/redislock/internal/harness/story"
 )
 
 func TestMain(m *testing.M) { story.Main(m) }

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	failover "example.com/redislock/07-failover-demo"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // A pauses past its TTL in sell's Write, and B tries to buy the seat meanwhile.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"example.com/redislock/internal/contract"
-	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/harness/locks"
 )
 
 // TestContract runs the conformance suite that all locks share, in virtual time: lost replies,

@@ -15,11 +15,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/story"
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/story"
+	"example.com/redislock/internal/harness/term"
 )
 
 func TestMain(m *testing.M) { story.Main(m) }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // act is a fault that is injected into a sale, and its documented effect on each lock.

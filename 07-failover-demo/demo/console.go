@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/term"
 )
 
 // console prints the demo's log and, on a terminal, a status line below it.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // demo runs the selected acts.

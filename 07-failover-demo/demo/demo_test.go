@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // testAct runs an act with each lock. TestMetricsDistinguishTheActs covers lock 04.

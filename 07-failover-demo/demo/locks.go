@@ -2,7 +2,7 @@ package main
 
 import (
 	"example.com/redislock/07-failover-demo/monitor"
-	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/harness/locks"
 )
 
 const (

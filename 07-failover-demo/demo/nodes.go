@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/alicebob/miniredis/v2"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // node is a Redis server whose data survives a restart.

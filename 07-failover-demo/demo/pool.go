@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // stallTimeout bounds every wait for progress. It is reached only if something is broken.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 const (

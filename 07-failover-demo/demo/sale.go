@@ -7,7 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // sale is one lock's run through one act, with its own servers and workers.

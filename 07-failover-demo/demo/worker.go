@@ -18,7 +18,7 @@ import (
 
 	"example.com/redislock/07-failover-demo/monitor"
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/harness/locks"
 )
 
 const (

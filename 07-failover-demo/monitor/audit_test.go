@@ -16,7 +16,7 @@ import (
 	smallreentrant "example.com/redislock/05-reentrant"
 	reentrant "example.com/redislock/05-reentrant/production"
 	"example.com/redislock/07-failover-demo/monitor"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // seedKeys writes healthy locks, faulty locks and unrelated keys. See requireSeedReport.

@@ -14,8 +14,8 @@ import (
 	saferelease "example.com/redislock/03-safe-release/production"
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/07-failover-demo/monitor"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 // Do is counted like Lock and Unlock. It joins all errors, cancels the work when the lease is lost,

@@ -9,7 +9,7 @@ import (
 	saferelease "example.com/redislock/03-safe-release/production"
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/07-failover-demo/monitor"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // fixture is a simulated Redis, and a Monitor that all its clients report to.

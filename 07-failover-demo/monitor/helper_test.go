@@ -19,8 +19,8 @@ import (
 	reentrant "example.com/redislock/05-reentrant/production"
 	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/07-failover-demo/monitor"
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/redistest"
+	"example.com/redislock/internal/harness/sim"
 )
 
 func TestMain(m *testing.M) {

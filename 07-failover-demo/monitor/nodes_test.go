@@ -11,8 +11,8 @@ import (
 	watchdog "example.com/redislock/04-watchdog/production"
 	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/07-failover-demo/monitor"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 func TestTimeoutsAreAttributedToTheHungNode(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	saferelease "example.com/redislock/03-safe-release/production"
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/07-failover-demo/monitor"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // BenchmarkOverhead times an uncontended TryLock and Unlock on a local server: bare, wrapped, and

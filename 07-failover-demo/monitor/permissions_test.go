@@ -15,7 +15,7 @@ import (
 
 	"example.com/redislock/07-failover-demo/monitor"
 	"example.com/redislock/docs/production"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // addUser creates the user "locks" with only the given ACL rules.

@@ -11,7 +11,7 @@ import (
 	"example.com/redislock/04-watchdog/fair"
 	"example.com/redislock/07-failover-demo/monitor"
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // The last two overlap with the names of the locks' auxiliary keys.

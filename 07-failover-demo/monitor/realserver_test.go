@@ -11,7 +11,7 @@ import (
 
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/07-failover-demo/monitor"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // Faults of a real server produce the same outcomes as simulated ones.

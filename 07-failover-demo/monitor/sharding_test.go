@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/07-failover-demo/monitor"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 func newRing(t *testing.T, addrA, addrB string) *redis.Ring {

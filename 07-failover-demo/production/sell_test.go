@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 func TestSellOnABrokenConnection(t *testing.T) {

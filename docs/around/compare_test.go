@@ -3,8 +3,8 @@ package around_test
 import (
 	"fmt"
 
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/story"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/story"
 )
 
 // dir is this package's directory, relative to the repository's root.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/redislock/internal/story"
+	"example.com/redislock/internal/harness/story"
 )
 
 // Ann has ten minutes to pay, and her payment is authorized ten seconds too late.

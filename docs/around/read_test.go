@@ -3,7 +3,7 @@ package around_test
 import (
 	"testing"
 
-	"example.com/redislock/internal/story"
+	"example.com/redislock/internal/harness/story"
 )
 
 // A value read before acquiring may be stale afterwards.

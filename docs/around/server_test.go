@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/story"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/story"
 )
 
 // server is an application server. Its exported methods are the steps available to a handler.

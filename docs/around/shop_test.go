@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/harness/locks"
 )
 
 const replicationLag = 10 * time.Second

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // fault is one row of the fault table.

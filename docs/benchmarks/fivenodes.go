@@ -5,7 +5,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 const (

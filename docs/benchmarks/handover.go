@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 var (

@@ -1,6 +1,6 @@
 package main
 
-import "example.com/redislock/internal/redistest"
+import "example.com/redislock/internal/harness/redistest"
 
 // latency measures an uncontended cycle at a realistic round-trip time.
 func latency(t redistest.T, w workload) *table {

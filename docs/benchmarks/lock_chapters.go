@@ -12,7 +12,7 @@ import (
 	reentrant "example.com/redislock/05-reentrant/production"
 	redlock "example.com/redislock/06-redlock/production"
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // handle is any production package's *Lock.

@@ -17,7 +17,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 type benchmark struct {

@@ -3,7 +3,7 @@ package main
 import (
 	"runtime"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/docs/fencing"
-	"example.com/redislock/internal/pgtest"
+	"example.com/redislock/internal/harness/pgtest"
 )
 
 // A's lease has expired without A noticing, and B has acquired the lock.

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/docs/locktest"
-	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/harness/locks"
 )
 
 // The scenarios not listed here fail in diagnosis_test.go or in internal/examples/spotthebug.

@@ -3,7 +3,7 @@ package locktest
 import (
 	"testing"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // StallTimeout lets a test shorten that timeout.

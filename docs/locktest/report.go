@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/term"
 )
 
 // headings introduce the line that follows a timeline.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // stallTimeout is how long, in real time, a trial may go without a request. A whole trial normally

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // shutDown ends all faults and lets the processes exit in an orderly way, so that whatever still

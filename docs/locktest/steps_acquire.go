@@ -1,6 +1,6 @@
 package locktest
 
-import "example.com/redislock/internal/sim"
+import "example.com/redislock/internal/harness/sim"
 
 func mutualExclusion(tr *trial) {
 	sentByOthers := tr.b.link.sent() + tr.c.link.sent()

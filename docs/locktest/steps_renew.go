@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 func lateExtend(tr *trial) {

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/redislock/internal/resp"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // trial is one execution of a sequence, with one Redis and three processes.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // browser drives headless Chromium with the DevTools protocol over a pipe.

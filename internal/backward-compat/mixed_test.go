@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // Runs the tests in testdata/mixed, which use released and current code side by side.

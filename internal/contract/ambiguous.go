@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/harness/resp"
 )
 
 // A cluster's redirects.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // noOutage is the value of fakeRedis.outage for a healthy Redis.

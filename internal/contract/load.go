@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // RunLoad runs the load cases at full size, in virtual time. [Run] uses a smaller size, and

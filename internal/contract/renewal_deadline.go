@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/resp"
 )
 
 // deadlineCases cover when and why the holder's context is cancelled.

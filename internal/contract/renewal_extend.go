@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/harness/resp"
 )
 
 // extendCases cover Lock.Extend.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/resp"
 )
 
 // renewalUnlockCases cover Unlock on a lock that has a watchdog.

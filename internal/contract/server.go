@@ -5,7 +5,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/harness/resp"
 )
 
 // noTTL makes server.Set create a key that never expires.

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/harness/redistest"
+	"example.com/redislock/internal/harness/resp"
 )
 
 // realServer implements server with a redis-server process and one proxy for each client.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"example.com/redislock/internal/resp"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // simServer implements server with the simulator.

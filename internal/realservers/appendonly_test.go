@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/redistest"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // enableAppendOnly is step 1 of "Enabling appendonly" in docs/production.md.

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // A Ring is unsafe for locks: when a server dies, go-redis remaps its keys to another server,

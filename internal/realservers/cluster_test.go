@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // A cluster rejects a script whose keys are in different slots. Braces in a name are the edge cases

@@ -5,9 +5,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/redistest"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // By default, Redis only takes snapshots, so kill -9 resets the counter to an older value.

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // With a hung server, a Guard call whose deadline has passed does not wait for the ReadTimeout.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 const callTimeout = 50 * time.Millisecond

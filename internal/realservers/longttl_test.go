@@ -14,8 +14,8 @@ import (
 
 	reentrant "example.com/redislock/05-reentrant"
 	production "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/redistest"
+	"example.com/redislock/internal/harness/sim"
 )
 
 const longTTL = 100_000 * time.Second

@@ -11,7 +11,7 @@ import (
 
 	watchdog "example.com/redislock/04-watchdog/production"
 	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // A volatile-* policy evicts the lock when memory is full. The next renewal detects the loss.

@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/resp"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/redistest"
+	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 func TestNestedReleaseDuringAMigration(t *testing.T) {

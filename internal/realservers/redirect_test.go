@@ -14,7 +14,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	watchdog "example.com/redislock/04-watchdog/production"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // go-redis follows an ASK, the target executes the acquire, and the connection breaks. In a batch,

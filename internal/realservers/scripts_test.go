@@ -18,8 +18,8 @@ import (
 	redlock "example.com/redislock/06-redlock"
 	failover "example.com/redislock/07-failover-demo"
 	"example.com/redislock/docs/production"
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 func TestSmallLocksRenew(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // Split brain. A primary that is partitioned from its replica and the Sentinels keeps serving its

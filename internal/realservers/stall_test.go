@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // A frozen Redis executes a command that has timed out, and a paused one drops it. So each stall

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 const lockKey = "lock:order:1"

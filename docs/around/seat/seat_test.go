@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/pgtest"
+	"example.com/redislock/internal/harness/pgtest"
 )
 
 // openDB starts a PostgreSQL server with one seat.

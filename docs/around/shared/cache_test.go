@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
-	"example.com/redislock/internal/resp"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 const priceKey = "price:7"

@@ -19,7 +19,7 @@ import (
 	reentrant "example.com/redislock/05-reentrant/production"
 	redlock "example.com/redislock/06-redlock/production"
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/harness/locks"
 )
 
 const (

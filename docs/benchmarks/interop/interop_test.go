@@ -18,8 +18,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 var productionLocks = []locks.Chapter{

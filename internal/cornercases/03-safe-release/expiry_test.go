@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	saferelease "example.com/redislock/03-safe-release/production"
-	"example.com/redislock/internal/resp"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 // Redis gets the TTL in whole milliseconds. If the client counted the fraction too, a lost reply

@@ -3,9 +3,9 @@ package saferelease_test
 import (
 	"testing"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/modelcheck"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/modelcheck"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // Explores every interleaving of three clients, with an expiry and one crash at any step.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 const ttl = 30 * time.Second

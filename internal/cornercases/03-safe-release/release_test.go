@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	saferelease "example.com/redislock/03-safe-release/production"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 // Of twenty concurrent Unlock calls, one sends the release and the others wait for its result.

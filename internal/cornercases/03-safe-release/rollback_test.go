@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	saferelease "example.com/redislock/03-safe-release/production"
-	"example.com/redislock/internal/resp"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 // With Redis down, TryLock returns after one request timeout. Any rollback runs in the background.

@@ -10,8 +10,8 @@ import (
 
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/docs/production"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 // A cluster promotes a replica that has the key. A dead primary cannot redirect the client, and by

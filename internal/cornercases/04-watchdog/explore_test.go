@@ -3,9 +3,9 @@ package watchdog_test
 import (
 	"testing"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/modelcheck"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/modelcheck"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // Explores every interleaving of two clients and their renewals, with an expiry and one crash at

@@ -1,6 +1,6 @@
 package reentrant_test
 
-import "example.com/redislock/internal/sim"
+import "example.com/redislock/internal/harness/sim"
 
 // workload is the program that two competing owners run while sim.Explore tries every order of
 // their commands. Each owner records when it believes that it holds the lock, and sim.CheckLeases

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/resp"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 var ctx = context.Background()

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/harness/locks"
 )
 
 // This lock and those of chapters 02 to 04 exclude each other on the same key. Each reports the

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/resp"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // An inner acquire with an unknown outcome is rolled back without affecting the outer lock.

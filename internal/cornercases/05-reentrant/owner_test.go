@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // Two owners exclude each other even if they share a Locker and a goroutine.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/harness/resp"
 )
 
 // Handles can be released in any order. Each Unlock removes only its own token and keeps the TTL.

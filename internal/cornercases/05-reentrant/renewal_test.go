@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/harness/resp"
 )
 
 // Each handle has its own watchdog, which stops at that handle's Unlock.

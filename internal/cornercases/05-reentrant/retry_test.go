@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
-	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/harness/resp"
 )
 
 // An outer or inner acquire that is retried after lost replies adds its token only once.

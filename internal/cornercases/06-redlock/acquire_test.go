@@ -16,8 +16,8 @@ import (
 
 	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/docs/production"
-	"example.com/redislock/internal/resp"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // With one to six nodes, a majority is necessary and sufficient. Minority grants are rolled back.

@@ -3,10 +3,10 @@ package redlock_test
 import (
 	"testing"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/modelcheck"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/modelcheck"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // Two clients and three nodes have too many interleavings for an exhaustive search, so this runs

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	redlock "example.com/redislock/06-redlock/production"
-	"example.com/redislock/internal/resp"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // A grant that arrives after Unlock has returned is still released.

@@ -3,11 +3,11 @@ package failover_test
 import (
 	"testing"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/modelcheck"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/story"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/modelcheck"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/story"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // Explores every interleaving of two clients on one node, with an expiry and one lost reply at any

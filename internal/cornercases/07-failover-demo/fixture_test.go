@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 var ctx = context.Background()

@@ -5,7 +5,7 @@ package failover_test
 import (
 	"testing"
 
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 func TestMain(m *testing.M) { testenv.Main(m) }

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/resp"
 )
 
 // A renewal is due after a third of the TTL, and a failed one is retried after a thirtieth.

@@ -15,8 +15,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // RunWithSecretCheck also catches what the locks or go-redis log.

@@ -16,8 +16,8 @@ import (
 
 	storage "example.com/redislock/07-failover-demo"
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 func TestMain(m *testing.M) { testenv.Main(m) }

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	watchdog "example.com/redislock/04-watchdog/production"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 // C arrives just after A releases and acquires at once, while B is still backing off.

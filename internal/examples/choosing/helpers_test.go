@@ -9,9 +9,9 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 // leaderBackoff is the setting that docs/choosing.md recommends.

@@ -16,8 +16,8 @@ import (
 	reentrant "example.com/redislock/05-reentrant/production"
 	redlock "example.com/redislock/06-redlock/production"
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 func TestOppositeOrderDeadlocks(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/pgtest"
+	"example.com/redislock/internal/harness/pgtest"
 )
 
 func TestSQLAfterALostReply(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // Each conditional command affects the key only if the token matches.

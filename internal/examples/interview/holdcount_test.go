@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 const channel = "released:order:1"

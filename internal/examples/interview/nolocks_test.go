@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	saferelease "example.com/redislock/03-safe-release/production"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // Three pods with skewed clocks start the same job at 0, 100 and 200 ms. A lock prevents

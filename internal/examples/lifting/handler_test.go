@@ -12,8 +12,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 const seatKey = "lock:seat:12A"

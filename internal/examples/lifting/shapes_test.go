@@ -17,9 +17,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	lock "example.com/redislock/04-watchdog"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 type workFunc = func(context.Context) error

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	lock "example.com/redislock/04-watchdog/production"
-	"example.com/redislock/internal/pgtest"
+	"example.com/redislock/internal/harness/pgtest"
 )
 
 // Ten clients ship the same order concurrently on PostgreSQL, and only one parcel is created.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	lock "example.com/redislock/04-watchdog"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // Redis executes the acquire when it resumes. Only a resend, after the ReadTimeout of 5 s, lets the

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	lock "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 const lockName = "order:1"

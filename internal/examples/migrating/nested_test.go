@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	lock "example.com/redislock/04-watchdog/production"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // Locks on different keys do not exclude each other, so a rolling deployment needs a transitional

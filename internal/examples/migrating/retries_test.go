@@ -10,9 +10,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/story"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/story"
 )
 
 // These tests follow "Check these cases" in docs/migrating.md.

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 func newManager(rdb *redis.Client) *manager { return &manager{rdb: rdb, held: map[string]*hold{}} }

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/story"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/story"
 )
 
 // client is one of the two simulated lock clients that the player schedules.

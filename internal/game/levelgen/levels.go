@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"example.com/redislock/internal/game"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // LevelSpec defines a level's lock, text and rules.

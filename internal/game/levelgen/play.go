@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"example.com/redislock/internal/game"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 // result is the outcome of running one schedule.

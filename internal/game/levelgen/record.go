@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"example.com/redislock/internal/game"
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/sim/timeline"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 // Record plays every schedule of the level and returns all its states.

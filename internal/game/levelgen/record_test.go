@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/game"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/term"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/game"
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/term"
 )
 
 // playFrom plays the levels from index first until the player quits.

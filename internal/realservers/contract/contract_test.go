@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"example.com/redislock/internal/contract"
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 func TestMain(m *testing.M) { testenv.Main(m) }

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/04-watchdog/fair"
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/redistest"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // The primary crashes while one client holds the lock and two wait, and the Sentinels promote the

@@ -12,7 +12,7 @@ import (
 	"example.com/redislock/04-watchdog/fair"
 	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/07-failover-demo/monitor"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // The fair lock and chapter 04's lock exclude each other on the same key.

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/docs/production"
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // settings selects the options of a go-redis client.

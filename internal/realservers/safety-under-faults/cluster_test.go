@@ -12,8 +12,8 @@ import (
 
 	watchdog "example.com/redislock/04-watchdog"
 	"example.com/redislock/docs/production"
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/redistest"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // The primary's machine dies, and its replica takes over before the first renewal. That renewal

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/resp"
+	"example.com/redislock/internal/harness/redistest"
+	"example.com/redislock/internal/harness/resp"
 )
 
 // failInProxy puts a proxy in front of each node. It reports a failure for an acquire and a release

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/redistest"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // Redis restarts without its data, and another client acquires every lock. The old holder must find

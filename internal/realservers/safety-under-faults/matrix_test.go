@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // fault is something that happens to a topology while the workloads run. None loses data.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/harness/locks"
 )
 
 // keepNesting acquires and releases the long-held lock as its owner, even while the clients rest.

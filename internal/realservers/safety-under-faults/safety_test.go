@@ -20,9 +20,9 @@ import (
 
 	"github.com/redis/go-redis/v9/logging"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // testedLocks are the locks that claim to be safe under these faults.

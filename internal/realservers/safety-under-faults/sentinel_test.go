@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/docs/production"
-	"example.com/redislock/internal/redistest"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/redistest"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 // With the recommended settings, a client leaves a hung Sentinel, which takes three timeouts at

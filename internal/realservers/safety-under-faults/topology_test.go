@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"example.com/redislock/docs/production"
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // The ACL users. Quiet holders have their own, so that its password can be rotated.

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/locks"
-	"example.com/redislock/internal/testenv"
+	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"example.com/redislock/internal/redistest"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 // workloads are the workloads of one test case, one per lock.

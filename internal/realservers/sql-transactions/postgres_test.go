@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
-	"example.com/redislock/internal/pgtest"
+	"example.com/redislock/internal/harness/pgtest"
 )
 
 // schema is one way to read the stock and record a sale. $1 is the stock that the buyer read.

@@ -4,7 +4,7 @@ package chapterdiff
 import (
 	"io"
 
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/term"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/textdiff"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/term"
 )
 
 // These identify a kind of lock.

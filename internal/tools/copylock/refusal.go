@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/term"
 )
 
 const ignoredDestination = `nothing was changed, because the go command ignores what is in %q:

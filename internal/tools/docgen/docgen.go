@@ -14,7 +14,7 @@ import (
 	"io"
 	"io/fs"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/textdiff"

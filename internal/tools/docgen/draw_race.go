@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // Layout of the race chart, in pixels. It is narrow so that it stays legible on a phone.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // matrix shows the verdict of every scenario with every lock.

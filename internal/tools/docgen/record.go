@@ -6,7 +6,7 @@ import (
 	"os"
 	"slices"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/gotest"
 	"example.com/redislock/internal/tools/repo"

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/term"
 )
 
 // timeline shows how a scenario went with one lock.

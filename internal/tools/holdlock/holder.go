@@ -12,7 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	failover "example.com/redislock/07-failover-demo"
-	"example.com/redislock/internal/locks"
+	"example.com/redislock/internal/harness/locks"
 )
 
 const (

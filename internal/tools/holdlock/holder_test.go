@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // startHolder runs a holder on a simulated client. interrupt acts as Ctrl-C and returns the log.

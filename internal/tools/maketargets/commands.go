@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/term"
 	"example.com/redislock/internal/tools/chapterdiff"
 	"example.com/redislock/internal/tools/copylock"
 	"example.com/redislock/internal/tools/doccheck"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/term"
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/gotest"
 	"example.com/redislock/internal/tools/repo"

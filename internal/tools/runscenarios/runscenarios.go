@@ -12,7 +12,7 @@ import (
 	"regexp"
 	"strings"
 
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/term"
 	"example.com/redislock/internal/tools/gotest"
 	"example.com/redislock/internal/tools/repo"
 )

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/term"
 	"example.com/redislock/internal/tools/gosource"
 )
 

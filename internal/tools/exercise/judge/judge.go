@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"testing"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // Solution holds the functions of one exercise. Each chapter has a type with the signatures of its

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // lock adapts a solution to the scenarios that several chapters share. A chapter sets the functions

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/sim/timeline"
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/term"
 )
 
 // progress returns a requirement's entry in the list, with room for the verdict after its last word.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/redislock/internal/sim"
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/term"
 )
 
 // script is one of the distinct scripts that a call has sent.

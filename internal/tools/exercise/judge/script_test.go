@@ -10,7 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 
-	"example.com/redislock/internal/term"
+	"example.com/redislock/internal/harness/term"
 )
 
 // reportAfter fails a trial after the steps.

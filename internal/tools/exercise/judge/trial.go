@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"example.com/redislock/internal/resp"
-	"example.com/redislock/internal/sim"
+	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 const (
