@@ -3,8 +3,8 @@ package failover_test
 import (
 	"testing"
 
-	"example.com/redislock/internal/contract"
 	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/tests/contract"
 )
 
 // TestContract runs the conformance suite that all locks share, in virtual time: lost replies,

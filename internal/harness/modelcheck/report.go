@@ -48,7 +48,7 @@ func (s Search) format(test string, r sim.Report) string {
 
 func (s Search) replayCommand(test, schedule string) string {
 	return strings.Join([]string{
-		"go test -v ./internal/cornercases/" + s.Lock.Dir,
+		"go test -v ./internal/tests/cornercases/" + s.Lock.Dir,
 		"-run " + shellQuote(strings.ReplaceAll(test, "/", "$/")+"$"),
 		"-schedule=" + shellQuote(schedule),
 	}, " \\\n    ")

@@ -105,7 +105,7 @@ func RunWithPreviousLock(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.
 // Explore implements make explore. It prints the shortest unsafe interleaving that the model
 // checker finds for each chapter, by running the corner cases with "Explore" in their names.
 func Explore(r *repo.Repo, out io.Writer, pen term.Pen) error {
-	const chapterPackages = "./internal/cornercases/0..." // 01-naive-setnx and so on
+	const chapterPackages = "./internal/tests/cornercases/0..." // 01-naive-setnx and so on
 	output, err := runPassingTests(r, out, pen,
 		"-count=1", "-v", "-run=Explore", "-skip=/production", chapterPackages)
 	if err != nil {

@@ -17,7 +17,7 @@ const (
 // ambiguousReplies look like refusals, but can follow a command that Redis has executed.
 var ambiguousReplies = []string{
 	// In a batch, go-redis follows a redirect, but still returns it as the error if the new
-	// connection breaks. TestBatchKeepsAnOldRedirect in internal/realservers shows that.
+	// connection breaks. TestBatchKeepsAnOldRedirect in internal/tests/realservers shows that.
 	replyAsk, replyMoved,
 	// A proxy can word its own failure like an error of Redis.
 	"ERR backend connection reset", "TIMEOUT no reply from the backend",

@@ -4,9 +4,9 @@ import (
 	"path"
 	"testing"
 
-	"example.com/redislock/internal/contract"
 	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/testenv"
+	"example.com/redislock/internal/tests/contract"
 )
 
 func TestMain(m *testing.M) { testenv.Main(m) }

@@ -5,8 +5,8 @@
 // The tests in testdata/mixed import released locks, so they compile only in a workspace that has
 // them. This program runs a command on those tests:
 //
-//	go run ./internal/backward-compat go test -v -run TestRollingDeployment
-//	go run ./internal/backward-compat go vet
+//	go run ./internal/tests/backward-compat go test -v -run TestRollingDeployment
+//	go run ./internal/tests/backward-compat go vet
 package main
 
 import (
@@ -20,7 +20,7 @@ import (
 )
 
 // mixedDir has the tests that import both released and current code.
-const mixedDir = "internal/backward-compat/testdata/mixed"
+const mixedDir = "internal/tests/backward-compat/testdata/mixed"
 
 func main() {
 	log.SetFlags(0)

@@ -42,7 +42,7 @@ func TestSmokeTestDoesNotLeakPasswords(t *testing.T) {
 
 // buildSmokeTest lifts lock 04 into a new module and returns the path of its test binary.
 func buildSmokeTest(t *testing.T) string {
-	const repoRoot = "../../.."
+	const repoRoot = "../../../.."
 	module := t.TempDir()
 	for _, name := range []string{"go.mod", "go.sum"} {
 		text, err := os.ReadFile(filepath.Join(repoRoot, name))

@@ -1,5 +1,5 @@
 // Package fair_test tests the fair lock's queue and wake-ups under faults, in the simulator. The
-// tests on real servers are in internal/realservers/fair.
+// tests on real servers are in internal/tests/realservers/fair.
 package fair_test
 
 import (
