@@ -1,5 +1,5 @@
 "use strict";
-// Displays the states recorded in levels.js. Package internal/game documents their format.
+// Displays the states recorded in levels.js. Package internal/tools/game documents their format.
 
 const COLUMNS = ["", "A", "B", "C", "Redis"]; // the first column is the time
 const WAIT_MOVE = "t";
@@ -282,7 +282,7 @@ function sharePanel() {
       ...entry("This schedule:", page + fragmentFor(levelNumber, schedule)),
       ...entry(
         "Run it against the real lock, in the course's folder:",
-        `go test -v ./internal/game/levelgen -run TestWay -way=${levelNumber}/${schedule}`,
+        `go test -v ./internal/tools/game/levelgen -run TestWay -way=${levelNumber}/${schedule}`,
       ),
     );
   }

@@ -19,7 +19,7 @@ func suggestTest(*repo.Repo, arguments) error { return suggest("go test ./...") 
 func suggestDemo(*repo.Repo, arguments) error { return suggest("go run ./07-failover-demo/demo") }
 
 func suggestPlay(_ *repo.Repo, args arguments) error {
-	return suggest("go run ./internal/game/terminal " + args.value("CH", 0))
+	return suggest("go run ./internal/tools/game/terminal " + args.value("CH", 0))
 }
 
 func suggestRun(_ *repo.Repo, args arguments) error {

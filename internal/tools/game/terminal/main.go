@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/redislock/internal/game"
+	"example.com/redislock/internal/tools/game"
 )
 
 // Relative to the repository's root, where make runs this command.

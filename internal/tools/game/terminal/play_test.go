@@ -9,12 +9,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/game"
+	"example.com/redislock/internal/tools/game"
 )
 
 func readLevels(t *testing.T) []game.Level {
 	t.Helper()
-	levels, err := game.Read("../../../" + levelsFile)
+	levels, err := game.Read("../../../../" + levelsFile)
 	require.NoError(t, err)
 	return levels
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // repoRoot is the repository's root as seen from this package's directory, where its tests run.
-const repoRoot = "../../../"
+const repoRoot = "../../../../"
 
 // origin identifies the code to highlight for a client: a script, a line of Go, or the fencing
 // check.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/redislock/internal/game"
 	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/tools/game"
 )
 
 // Record plays every schedule of the level and returns all its states.

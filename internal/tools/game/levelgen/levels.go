@@ -3,8 +3,8 @@ package levelgen
 import (
 	"time"
 
-	"example.com/redislock/internal/game"
 	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/tools/game"
 )
 
 // LevelSpec defines a level's lock, text and rules.

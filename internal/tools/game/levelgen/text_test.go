@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/game"
+	"example.com/redislock/internal/tools/game"
 )
 
 var clientColumns = map[string]int{"A": game.ColumnA, "B": game.ColumnB}

@@ -14,10 +14,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/game"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
 	"example.com/redislock/internal/harness/term"
+	"example.com/redislock/internal/tools/game"
 )
 
 const (

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"example.com/redislock/internal/game"
 	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/story"
+	"example.com/redislock/internal/tools/game"
 )
 
 const (

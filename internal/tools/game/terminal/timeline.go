@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/redislock/internal/game"
+	"example.com/redislock/internal/tools/game"
 )
 
 const lineWidth = 80

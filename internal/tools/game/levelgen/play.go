@@ -6,9 +6,9 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/redislock/internal/game"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/tools/game"
 )
 
 // result is the outcome of running one schedule.

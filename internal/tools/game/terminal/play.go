@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/redislock/internal/game"
 	"example.com/redislock/internal/harness/term"
+	"example.com/redislock/internal/tools/game"
 )
 
 // playFrom plays the levels from index first until the player quits.
