@@ -9,4 +9,4 @@ import (
 
 // TestContract runs the conformance suite that all locks share, in virtual time: lost replies,
 // outages, cancelled contexts and invalid input.
-func TestContract(t *testing.T) { contract.Run(t, locks.SafeRelease) }
+func TestContract(t *testing.T) { contract.Run(t, locks.Production03) }

@@ -31,8 +31,8 @@ func TestNewcomerOvertakes(t *testing.T) {
 		lock locks.Chapter
 		want string
 	}{
-		{locks.SafeRelease, "A, C, B"},
-		{locks.Watchdog, "A, C, B"},
+		{locks.Production03, "A, C, B"},
+		{locks.Production04, "A, C, B"},
 		{locks.Fair, "A, B, C"},
 	}
 	var timelines []string

@@ -36,7 +36,7 @@ func (d *demo) runQueueAct(ctx context.Context) ([]queueResult, error) {
 	var all []queueResult
 	err := d.withServers(func(scope *redistest.Scope) error {
 		rdb := redistest.Start(scope).Client(scope)
-		for _, chapter := range []locks.Chapter{locks.Watchdog, locks.Fair} {
+		for _, chapter := range []locks.Chapter{locks.Production04, locks.Fair} {
 			result, err := measureStarvation(ctx, chapter.Dir, chapter.New(locks.Options{}, rdb))
 			if err != nil {
 				return err

@@ -107,7 +107,7 @@ func (env *faultEnv) describeRelease(ctx context.Context, held lease) string {
 	switch err := held.release(ctx); {
 	case err == nil:
 		outcome = "released"
-	case slices.ContainsFunc(locks.Packages, func(ch locks.Chapter) bool {
+	case slices.ContainsFunc(locks.Production, func(ch locks.Chapter) bool {
 		return errors.Is(err, ch.ErrReleaseUnconfirmed)
 	}):
 		outcome = "unconfirmed"

@@ -229,8 +229,8 @@ func (p *player) testPlay() {
 				p.visit(fmt.Sprintf("#%d/%s", i+1, breaking[0]))
 				p.waitForText("#verdict h3", "This schedule breaks it")
 				p.waitForText("#verdict code:last-child",
-					fmt.Sprintf("go test -v ./internal/tools/game/levelgen -run TestWay -way=%d/%s", i+1,
-						breaking[0]))
+					fmt.Sprintf("go test -v ./internal/tools/game/levelgen -run TestWay -way=%d/%s",
+						i+1, breaking[0]))
 				p.click("#verdict .main") // "Try it yourself"
 				p.waitFor("schedule === '' && levelNumber === %v", i+1)
 			}

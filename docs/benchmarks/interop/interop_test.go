@@ -23,12 +23,13 @@ import (
 )
 
 var productionLocks = []locks.Chapter{
-	locks.SafeRelease, locks.Watchdog, locks.Fair, locks.Reentrant, locks.Redlock, locks.Fenced,
+	locks.Production03, locks.Production04, locks.Fair,
+	locks.Production05, locks.Production06, locks.Production07,
 }
 
 // smallLocks have a TryLock. Chapter 05's cannot share a key, because its key is a hash.
 var smallLocks = []locks.Chapter{
-	locks.Watchdog.Small(), locks.Redlock.Small(), locks.Fenced.Small(),
+	locks.Small04, locks.Small06, locks.Small07,
 }
 
 func TestEmptyPrefixExcludesOtherLibraries(t *testing.T) {

@@ -31,7 +31,7 @@ func TestRunbookFindsALossAtTheRelease(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name+"/Do", func(t *testing.T) {
-			forEachLockFrom(t, locks.SafeRelease, func(s *service) {
+			forEachLockFrom(t, locks.Production03, func(s *service) {
 				err := s.do(func(context.Context) error {
 					s.inject(tt.fault)
 					return nil
@@ -42,7 +42,7 @@ func TestRunbookFindsALossAtTheRelease(t *testing.T) {
 			})
 		})
 		t.Run(name+"/Unlock", func(t *testing.T) {
-			forEachLockFrom(t, locks.SafeRelease, func(s *service) {
+			forEachLockFrom(t, locks.Production03, func(s *service) {
 				held := s.acquire()
 				s.inject(tt.fault)
 				err := held.Unlock(context.Background())
@@ -64,7 +64,7 @@ func TestRunbookFindsALossDuringTheWork(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			forEachLockFrom(t, locks.Watchdog, func(s *service) {
+			forEachLockFrom(t, locks.Production04, func(s *service) {
 				var cause error
 				err := s.do(func(ctx context.Context) error {
 					s.inject(tt.fault)
@@ -81,7 +81,7 @@ func TestRunbookFindsALossDuringTheWork(t *testing.T) {
 }
 
 func TestRunbookIgnoresOtherErrors(t *testing.T) {
-	forEachLockFrom(t, locks.SafeRelease, func(s *service) {
+	forEachLockFrom(t, locks.Production03, func(s *service) {
 		errWork := errors.New("out of stock")
 		failedWork := s.do(func(context.Context) error { return errWork })
 		require.ErrorIs(s, failedWork, errWork)
@@ -119,7 +119,7 @@ type service struct {
 // forEachLockFrom runs test with each production lock from first on, in a simulation of its own.
 func forEachLockFrom(t *testing.T, first locks.Chapter, test func(*service)) {
 	search := runbookSearch(t)
-	for _, ch := range locks.Packages {
+	for _, ch := range locks.Production {
 		if ch.Number() < first.Number() {
 			continue
 		}

@@ -157,9 +157,9 @@ type version func(ctx context.Context, work func(context.Context) error) error
 
 // version uses lock 04 on one node, and lock 06 on several.
 func (f fleet) version(nodes, missed, name string) version {
-	ch := locks.Redlock
+	ch := locks.Production06
 	if len(nodes) == 1 {
-		ch = locks.Watchdog
+		ch = locks.Production04
 	}
 	if f.small {
 		ch = ch.Small()

@@ -19,7 +19,7 @@ import (
 
 // withEachLock04 calls test, in virtual time, once with each of chapter 04's two locks.
 func withEachLock04(t *testing.T, test func(*story.Stage, locks.Chapter)) {
-	for _, ch := range []locks.Chapter{locks.Watchdog.Small(), locks.Watchdog} {
+	for _, ch := range []locks.Chapter{locks.Small04, locks.Production04} {
 		t.Run(ch.Name(), func(t *testing.T) {
 			sim.Run(t, func(w *sim.World) { test(story.NewStage(w, ch), ch) })
 		})

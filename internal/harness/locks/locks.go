@@ -1,8 +1,7 @@
 // Package locks is the registry of every chapter's lock. It puts them behind one interface, so
 // that a single test, scenario or demo can run against all of them.
 //
-// The registry lists each chapter's production lock, or its lock.go if it has none.
-// [Chapter.Small] returns the lock that the chapter teaches.
+// [Small04] is chapter 04's lock.go, and [Production04] is its production lock.
 package locks
 
 import (

@@ -11,13 +11,16 @@ import (
 	failover "example.com/redislock/07-failover-demo/production"
 )
 
-// All lists the chapters in order, so All[n] is chapter n.
+// All has one lock for each chapter, so All[n] is chapter n's: its production lock, if it has one.
 var All = []Chapter{
-	LocalMutex, NaiveSetNX, SetNXPX, SafeRelease, Watchdog, Reentrant, Redlock, Fenced,
+	LocalMutex, Small01, Small02,
+	Production03, Production04, Production05, Production06, Production07,
 }
 
-// Packages lists the production locks.
-var Packages = []Chapter{SafeRelease, Watchdog, Fair, Reentrant, Redlock, Fenced}
+// Production lists the production locks.
+var Production = []Chapter{
+	Production03, Production04, Fair, Production05, Production06, Production07,
+}
 
 // ByNumber finds a chapter by its number, written as "03" or "3".
 func ByNumber(number string) (Chapter, bool) {
@@ -45,14 +48,19 @@ var LocalMutex = Chapter{
 	ErrStolen:      errMutexUnlocked,
 }
 
-// NaiveSetNX sends SETNX and PEXPIRE as two commands.
-var NaiveSetNX = Chapter{Dir: "01-naive-setnx", Nodes: 1}.Small()
+// The locks in the chapters' lock.go files.
+var (
+	Small01 = Chapter{Dir: "01-naive-setnx", Nodes: 1}.Small()
+	Small02 = Chapter{Dir: "02-set-nx-px", Nodes: 1}.Small()
+	Small03 = Production03.Small()
+	Small04 = Production04.Small()
+	Small05 = Production05.Small()
+	Small06 = Production06.Small()
+	Small07 = Production07.Small()
+)
 
-// SetNXPX acquires atomically, but releases with GET and DEL.
-var SetNXPX = Chapter{Dir: "02-set-nx-px", Nodes: 1}.Small()
-
-// SafeRelease releases with an atomic compare-and-delete.
-var SafeRelease = Chapter{
+// Production03 releases with an atomic compare-and-delete.
+var Production03 = Chapter{
 	Dir:   "03-safe-release",
 	Nodes: 1,
 	Open: openSingle(saferelease.New, optionFuncs[saferelease.Option]{
@@ -73,8 +81,8 @@ var SafeRelease = Chapter{
 	ErrReleaseUnconfirmed: saferelease.ErrReleaseUnconfirmed,
 }
 
-// Watchdog renews its lease.
-var Watchdog = Chapter{
+// Production04 renews its lease.
+var Production04 = Chapter{
 	Dir:   "04-watchdog",
 	Nodes: 1,
 	Open: openSingle(watchdog.New, optionFuncs[watchdog.Option]{
@@ -99,7 +107,7 @@ var Watchdog = Chapter{
 	ErrReleaseUnconfirmed: watchdog.ErrReleaseUnconfirmed,
 }
 
-// Fair is Watchdog with a FIFO queue. It is not a chapter of its own, so it is not in All.
+// Fair is Production04 with a FIFO queue. It is not a chapter of its own, so it is not in All.
 var Fair = Chapter{
 	Dir:      "04-watchdog/fair",
 	Nodes:    1,
@@ -126,8 +134,8 @@ var Fair = Chapter{
 	ErrReleaseUnconfirmed: fair.ErrReleaseUnconfirmed,
 }
 
-// Reentrant lets an owner acquire a lock that it already holds.
-var Reentrant = Chapter{
+// Production05 lets an owner acquire a lock that it already holds.
+var Production05 = Chapter{
 	Dir:   "05-reentrant",
 	Nodes: 1,
 	Open: openSingle(reentrant.New, optionFuncs[reentrant.Option]{
@@ -154,8 +162,8 @@ var Reentrant = Chapter{
 	ErrReleaseUnconfirmed: reentrant.ErrReleaseUnconfirmed,
 }
 
-// Redlock acquires on a quorum of independent nodes.
-var Redlock = Chapter{
+// Production06 acquires on a quorum of independent nodes.
+var Production06 = Chapter{
 	Dir:   "06-redlock",
 	Nodes: 3,
 	Open: openQuorum(redlock.New, optionFuncs[redlock.Option]{
@@ -180,8 +188,8 @@ var Redlock = Chapter{
 	ErrReleaseUnconfirmed: redlock.ErrReleaseUnconfirmed,
 }
 
-// Fenced is Redlock with fencing tokens.
-var Fenced = Chapter{
+// Production07 is Redlock with fencing tokens.
+var Production07 = Chapter{
 	Dir:        "07-failover-demo",
 	Nodes:      3,
 	HasFencing: true,

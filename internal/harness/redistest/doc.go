@@ -5,6 +5,6 @@
 // whole connections, and a [Proxy] parses the protocol to disturb single commands. Everything is
 // stopped when the test ends. Programs that are not tests use a [Scope] in place of a *testing.T.
 //
-// Use this package for replication, failover and cluster routing, which internal/harness/sim does not
-// model. Test timing with internal/harness/sim, in virtual time.
+// Use this package for replication, failover and cluster routing, which package sim does not
+// model. Test timing with package sim, in virtual time.
 package redistest

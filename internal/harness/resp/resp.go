@@ -1,6 +1,6 @@
 // Package resp parses and classifies requests in RESP, the Redis protocol.
 //
-// The simulated network (internal/harness/sim) and the TCP proxy (internal/harness/redistest) both use it to pick
+// The simulated network (package sim) and the TCP proxy (package redistest) both use it to pick
 // the target of a fault, as in "lose the reply to the next SET".
 package resp
 

@@ -28,13 +28,13 @@ type Variant struct {
 // stronger lock does not help. The package's TestMain must call [Main].
 func Compare(t *testing.T, c Comparison) {
 	t.Helper()
-	wrong, right := c.runWith(t, locks.Watchdog.Small())
+	wrong, right := c.runWith(t, locks.Small04)
 	wrong.save(t, c.Dir, "wrong")
 	right.save(t, c.Dir, "right")
 	if t.Failed() {
 		return
 	}
-	for _, lock := range []locks.Chapter{locks.Watchdog, locks.Fenced.Small(), locks.Fenced} {
+	for _, lock := range []locks.Chapter{locks.Production04, locks.Small07, locks.Production07} {
 		c.runWith(t, lock)
 	}
 

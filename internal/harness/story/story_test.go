@@ -16,7 +16,7 @@ import (
 )
 
 func TestFailedReleaseOfALeaseHasAnUnknownOutcome(t *testing.T) {
-	small := locks.Watchdog.Small()
+	small := locks.Small04
 	outcome, _ := classify(small, errors.Join(small.ErrLockLost, nil))
 	assert.Equal(t, sim.Failed, outcome)
 	outcome, _ = classify(small, errors.Join(small.ErrLockLost, io.EOF))
@@ -26,7 +26,7 @@ func TestFailedReleaseOfALeaseHasAnUnknownOutcome(t *testing.T) {
 // The failure points to the scenario's line, not into the harness. It happens in a subprocess.
 func TestStepOutOfOrderReportsItsLine(t *testing.T) {
 	if os.Getenv("STORY_MISTAKE") != "" {
-		simulate(t, locks.SafeRelease, func(s *Stage) {
+		simulate(t, locks.Production03, func(s *Stage) {
 			a := s.Actor("A")
 			a.At(10)
 			a.At(5)
@@ -73,7 +73,7 @@ func TestSafeRequiresContentionAndRecovery(t *testing.T) {
 			s.Actor("B").At(2).TryLock()
 		},
 	} {
-		h := simulate(t, locks.SafeRelease, steps)
+		h := simulate(t, locks.Production03, steps)
 		assert.Contains(t, Safe("").mismatch(h, sim.Check(h)), want)
 	}
 }

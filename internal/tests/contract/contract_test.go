@@ -38,7 +38,7 @@ func TestFixtureDetectsViolations(t *testing.T) {
 	}
 	for want, run := range violations {
 		t.Run(want, func(t *testing.T) {
-			result := simulate(t, locks.Watchdog, testCase{run: run})
+			result := simulate(t, locks.Production04, testCase{run: run})
 			require.Len(t, result.failures, 1)
 			assert.Contains(t, result.failures[0], want)
 		})
@@ -51,7 +51,7 @@ func TestCaseThatFailsOnceOnARealServerFails(t *testing.T) {
 		runs++
 		assert.NotEqual(t, 1, runs, "two holders")
 	}}
-	result := runOnServer(t, locks.Watchdog, failsOnce, redistest.Start(t))
+	result := runOnServer(t, locks.Production04, failsOnce, redistest.Start(t))
 	assert.True(t, result.failed())
 	assert.Equal(t, 1, runs)
 }

@@ -15,7 +15,7 @@ func TestMain(m *testing.M) { testenv.Main(m) }
 // counts what calls cost in each kind of outage.
 // Covers C13 in docs/faults.md.
 func TestContractUnderLoad(t *testing.T) {
-	for _, ch := range locks.Packages {
+	for _, ch := range locks.Production {
 		t.Run(path.Base(ch.Dir), func(t *testing.T) { contract.RunLoad(t, ch) })
 	}
 }
@@ -23,7 +23,7 @@ func TestContractUnderLoad(t *testing.T) {
 // The chapters run the renewal stress cases at their smallest size. This test scales them with
 // REDISLOCK_LONG.
 func TestRenewalUnderStress(t *testing.T) {
-	for _, ch := range locks.Packages {
+	for _, ch := range locks.Production {
 		if renews := ch.ErrLockLost != nil; renews {
 			t.Run(path.Base(ch.Dir), func(t *testing.T) { contract.RunStress(t, ch) })
 		}

@@ -29,7 +29,7 @@ func TestFaultOutlastsCommandsInFlight(t *testing.T) {
 	for name, startFault := range faults {
 		t.Run(name, func(t *testing.T) {
 			s := resetServer(t, redistest.Start(t))
-			a := newFixture(locks.Watchdog, s).newClient("A")
+			a := newFixture(locks.Production04, s).newClient("A")
 			inFlight := make(chan struct{})
 			a.beforeCommand(func(context.Context) {
 				close(inFlight)

@@ -39,7 +39,7 @@ func TestEnablingAppendOnlyKeepsTheData(t *testing.T) {
 	require.NoError(t, rdb.Set(ctx, "stock", "5", 0).Err())
 	require.NoError(t, rdb.Save(ctx).Err())
 	// The snapshot lacks the lock and its counter, so only the append-only file can restore them.
-	locker := locks.Fenced.New(locks.Options{RequestTimeout: waitTimeout}, rdb)
+	locker := locks.Production07.New(locks.Options{RequestTimeout: waitTimeout}, rdb)
 	held, err := locker.TryLock(ctx, "order:1", time.Hour)
 	require.NoError(t, err)
 
@@ -91,7 +91,7 @@ func TestDisabledDefaultUserKeepsTheAppendOnlyData(t *testing.T) {
 	server := redistest.Start(t, strings.Fields(users+" --appendonly yes --appendfsync always")...)
 	rdb := redis.NewClient(&redis.Options{Addr: server.Addr(), Username: "shop", Password: "pw"})
 	t.Cleanup(func() { _ = rdb.Close() })
-	locker := locks.Fenced.New(locks.Options{RequestTimeout: waitTimeout}, rdb)
+	locker := locks.Production07.New(locks.Options{RequestTimeout: waitTimeout}, rdb)
 	held, err := locker.TryLock(ctx, "order:1", time.Hour) // writes the key and the counter
 	require.NoError(t, err)
 

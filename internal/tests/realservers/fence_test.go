@@ -14,7 +14,7 @@ import (
 // Covers F3 in docs/faults.md.
 func TestFencesRiseAfterACrashWithDefaultPersistence(t *testing.T) {
 	t.Parallel()
-	small, production := locks.Fenced.Small(), locks.Fenced
+	small, production := locks.Small07, locks.Production07
 	for name, turns := range map[string][]locks.Chapter{
 		"lock.go":    {small, small},
 		"production": {production, production},

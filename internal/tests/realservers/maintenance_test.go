@@ -67,7 +67,7 @@ func TestFailoverCheckWaitsForALoadingReplica(t *testing.T) {
 func TestStoppingASentinelPrimaryKeepsTheLock(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
-	for _, ch := range []locks.Chapter{locks.Watchdog.Small(), locks.Watchdog} {
+	for _, ch := range []locks.Chapter{locks.Small04, locks.Production04} {
 		t.Run(ch.Name(), func(t *testing.T) {
 			t.Parallel()
 			group := redistest.StartGroup(t)

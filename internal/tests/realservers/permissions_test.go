@@ -22,7 +22,7 @@ import (
 // lock, with the options DB and ClientName. TestLocksStaySafe covers Cluster and Sentinel.
 func TestDocumentedACLRulesAreSufficient(t *testing.T) {
 	t.Parallel()
-	for _, ch := range locks.Packages {
+	for _, ch := range locks.Production {
 		t.Run(ch.Dir, func(t *testing.T) {
 			var admins []*redis.Client
 			for range ch.Nodes {
@@ -70,7 +70,7 @@ func TestDocumentedACLRulesConfineTheUser(t *testing.T) {
 func TestDenialInsideAScriptIsNotRetried(t *testing.T) {
 	t.Parallel()
 	admin := startWithUser(t, production.LockRules+" -set")
-	locker := restrictedLocker(t, locks.Watchdog, []*redis.Client{admin})
+	locker := restrictedLocker(t, locks.Production04, []*redis.Client{admin})
 
 	_, err := locker.Lock(ctx, "order:1", ttl)
 	assert.Regexp(t, "can't run this command|no permissions", err)
@@ -81,7 +81,7 @@ func TestDenialInsideAScriptIsNotRetried(t *testing.T) {
 func TestDeniedExtendKeepsTheLock(t *testing.T) {
 	t.Parallel()
 	admin := startWithUser(t, production.LockRules+" -pexpire")
-	locker := restrictedLocker(t, locks.Watchdog, []*redis.Client{admin})
+	locker := restrictedLocker(t, locks.Production04, []*redis.Client{admin})
 	lock, err := locker.TryLock(ctx, "order:1", time.Hour)
 	require.NoError(t, err)
 	lease := lock.(locks.Lease)

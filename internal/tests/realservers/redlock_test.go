@@ -80,7 +80,7 @@ func TestSmallLocksTimeOutAnAsyncClient(t *testing.T) {
 	servers[0].Hang()
 	defer servers[0].Resume()
 
-	for _, ch := range []locks.Chapter{locks.Redlock.Small(), locks.Fenced.Small()} {
+	for _, ch := range []locks.Chapter{locks.Small06, locks.Small07} {
 		locker := ch.New(locks.Options{}, nodes...)
 		// On a busy machine, a healthy node can time out too and keep its key.
 		var err error

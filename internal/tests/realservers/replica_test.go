@@ -17,8 +17,8 @@ func TestWritableReplicaGrantsTheLockTwice(t *testing.T) {
 	redistest.NeedVersion(t, "6.2", "FAILOVER")
 	t.Parallel()
 	for _, ch := range []locks.Chapter{
-		locks.SafeRelease.Small(), locks.Watchdog.Small(), locks.Reentrant.Small(),
-		locks.SafeRelease, locks.Watchdog, locks.Reentrant, locks.Fair,
+		locks.Small03, locks.Small04, locks.Small05,
+		locks.Production03, locks.Production04, locks.Production05, locks.Fair,
 	} {
 		t.Run(ch.Name(), func(t *testing.T) {
 			t.Parallel()

@@ -28,10 +28,10 @@ func TestSmallLocksRenew(t *testing.T) {
 		chapter locks.Chapter
 		renew   renewFunc[redis.UniversalClient]
 	}{
-		{locks.Watchdog, watchdog.Renew},
-		{locks.Reentrant, reentrant.Renew},
-		{locks.Redlock, onOneNode(redlock.Renew)},
-		{locks.Fenced, onOneNode(failover.Renew)},
+		{locks.Production04, watchdog.Renew},
+		{locks.Production05, reentrant.Renew},
+		{locks.Production06, onOneNode(redlock.Renew)},
+		{locks.Production07, onOneNode(failover.Renew)},
 	} {
 		t.Run(tc.chapter.Dir, func(t *testing.T) {
 			admin := startWithUser(t, documentedRules(tc.chapter))
@@ -76,7 +76,7 @@ func onOneNode(renew renewFunc[[]redis.UniversalClient]) renewFunc[redis.Univers
 // With two nodes, the quorum must include the one whose counter is behind.
 func TestSmallLockRaisesALaggingCounter(t *testing.T) {
 	t.Parallel()
-	rules := documentedRules(locks.Fenced)
+	rules := documentedRules(locks.Production07)
 	ahead, behind := startWithUser(t, rules), startWithUser(t, rules)
 	nodes := []redis.UniversalClient{restrictedClient(t, ahead), restrictedClient(t, behind)}
 

@@ -15,7 +15,7 @@ func TestMain(m *testing.M) { testenv.Main(m) }
 // Explores every interleaving of three clients, with an expiry and one crash at any step.
 func TestExplore(t *testing.T) {
 	modelcheck.Run(t, modelcheck.Search{
-		Lock:           locks.NaiveSetNX,
+		Lock:           locks.Small01,
 		Clients:        3,
 		Budget:         sim.Budget{Crashes: 1},
 		WantViolations: []sim.Verdict{sim.LeftNoTTL, sim.DeletedOthers},

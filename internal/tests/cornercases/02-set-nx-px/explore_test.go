@@ -16,7 +16,7 @@ func TestMain(m *testing.M) { testenv.Main(m) }
 // The search must find exactly one kind of violation: a client deletes another client's key.
 func TestExplore(t *testing.T) {
 	modelcheck.Run(t, modelcheck.Search{
-		Lock:           locks.SetNXPX,
+		Lock:           locks.Small02,
 		Clients:        3,
 		Budget:         sim.Budget{Crashes: 1},
 		WantViolations: []sim.Verdict{sim.DeletedOthers},
@@ -27,7 +27,7 @@ func TestExplore(t *testing.T) {
 // is blocked by its own key.
 func TestExploreLostReply(t *testing.T) {
 	modelcheck.Run(t, modelcheck.Search{
-		Lock:           locks.SetNXPX,
+		Lock:           locks.Small02,
 		Clients:        2,
 		Budget:         sim.Budget{LostReplies: 1},
 		MaxSchedules:   200,

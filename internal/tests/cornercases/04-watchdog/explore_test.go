@@ -12,7 +12,7 @@ import (
 // any step.
 func TestExplore(t *testing.T) {
 	modelcheck.RunOnBoth(t, modelcheck.Search{
-		Lock:    locks.Watchdog,
+		Lock:    locks.Production04,
 		Clients: 2,
 		Budget:  sim.Budget{Crashes: 1, Renewals: 1},
 	})
@@ -22,7 +22,7 @@ func TestExplore(t *testing.T) {
 // every case the holder stops before the key expires.
 func TestExploreOverlappingRenewals(t *testing.T) {
 	modelcheck.RunOnBoth(t, modelcheck.Search{
-		Lock:    locks.Watchdog,
+		Lock:    locks.Production04,
 		Clients: 1,
 		Budget:  sim.Budget{Renewals: 3},
 	})

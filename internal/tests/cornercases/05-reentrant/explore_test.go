@@ -121,12 +121,12 @@ func TestInterleavingsOfReentrantProtocols(t *testing.T) {
 // The same search with the complete locks, including their watchdogs and deadlines.
 // Covers N2 in docs/faults.md.
 func TestExplore(t *testing.T) {
-	modelcheck.RunOnBoth(t, modelcheck.Search{Lock: locks.Reentrant, Clients: 2, Nested: true})
+	modelcheck.RunOnBoth(t, modelcheck.Search{Lock: locks.Production05, Clients: 2, Nested: true})
 }
 
 func TestExploreLostReply(t *testing.T) {
 	modelcheck.Run(t, modelcheck.Search{
-		Lock:    locks.Reentrant.Small(),
+		Lock:    locks.Small05,
 		Clients: 2,
 		Nested:  true,
 		Budget:  sim.Budget{LostReplies: 1},
@@ -136,7 +136,7 @@ func TestExploreLostReply(t *testing.T) {
 func TestExploreRenewalAndCrash(t *testing.T) {
 	skipUnlessFullSize(t)
 	modelcheck.RunOnBoth(t, modelcheck.Search{
-		Lock:    locks.Reentrant,
+		Lock:    locks.Production05,
 		Clients: 2,
 		Nested:  true,
 		Budget:  sim.Budget{Renewals: 1, Crashes: 1},

@@ -14,7 +14,7 @@ import (
 func TestExploreNodeCrash(t *testing.T) {
 	skipIfShort(t)
 	modelcheck.RunOnBoth(t, modelcheck.Search{
-		Lock:         locks.Redlock,
+		Lock:         locks.Production06,
 		Clients:      2,
 		Budget:       sim.Budget{Outages: 1},
 		MaxSchedules: max(500, testenv.LongRunSize(20_000)),
@@ -24,7 +24,7 @@ func TestExploreNodeCrash(t *testing.T) {
 func TestExploreClientCrashAndLostReply(t *testing.T) {
 	skipIfShort(t)
 	modelcheck.RunOnBoth(t, modelcheck.Search{
-		Lock:         locks.Redlock,
+		Lock:         locks.Production06,
 		Clients:      2,
 		Budget:       sim.Budget{Crashes: 1, LostReplies: 1},
 		MaxSchedules: max(500, testenv.LongRunSize(20_000)),
@@ -42,7 +42,7 @@ func TestExploreFindsTwoHolders(t *testing.T) {
 	}
 	t.Run("a node restarts empty", func(t *testing.T) {
 		modelcheck.Run(t, modelcheck.Search{
-			Lock:           locks.Redlock,
+			Lock:           locks.Production06,
 			Clients:        2,
 			Budget:         sim.Budget{EmptyRestarts: 1},
 			MaxSchedules:   500,
@@ -51,7 +51,7 @@ func TestExploreFindsTwoHolders(t *testing.T) {
 	})
 	t.Run("a clock jumps", func(t *testing.T) {
 		modelcheck.Run(t, modelcheck.Search{
-			Lock:           locks.Redlock,
+			Lock:           locks.Production06,
 			Clients:        2,
 			Budget:         sim.Budget{ClockJumps: 1},
 			MaxSchedules:   500,

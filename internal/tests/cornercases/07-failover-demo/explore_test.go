@@ -13,7 +13,7 @@ import (
 // Explores every interleaving of two clients on one node, with an expiry and one lost reply at any
 // step. Each holder's fencing token must exceed the previous one's.
 func TestExploreOneNode(t *testing.T) {
-	lock := locks.Fenced
+	lock := locks.Production07
 	lock.Nodes = 1
 	search := modelcheck.Search{Lock: lock, Clients: 2, Budget: sim.Budget{LostReplies: 1}}
 	t.Run("small fences", func(t *testing.T) { modelcheck.RunOnBoth(t, search) })
@@ -29,7 +29,7 @@ func TestExploreDivergedCounters(t *testing.T) {
 		t.Skip("too slow with the race detector")
 	}
 	modelcheck.Run(t, modelcheck.Search{
-		Lock:        locks.Fenced.Small(),
+		Lock:        locks.Small07,
 		Clients:     1,
 		BeforeStart: func(s *story.Stage) { s.N(1).Set("fence:{lock:x}", "5", 0) },
 		BeforeFinal: func(s *story.Stage) { s.N(1).Crash() },

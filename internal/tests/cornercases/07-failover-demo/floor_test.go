@@ -16,7 +16,7 @@ import (
 	"example.com/redislock/internal/harness/sim/timeline"
 )
 
-var bothLocks = []locks.Chapter{locks.Fenced.Small(), locks.Fenced}
+var bothLocks = []locks.Chapter{locks.Small07, locks.Production07}
 
 // forBothLocks runs a scenario that begins in the given year, with each lock of chapter 07.
 func forBothLocks(t *testing.T, year int, scenario func(*fixture, locks.Chapter)) {

@@ -19,8 +19,8 @@ import (
 // Three clients face lost messages, pauses, clock jumps and restarts of a minority with its data.
 // Tokens must be unique, and increase between acquisitions that do not overlap.
 func TestRandomFaultsKeepTokensOrdered(t *testing.T) {
-	t.Run("lock.go", func(t *testing.T) { testRandomFaults(t, locks.Fenced.Small()) })
-	t.Run("production", func(t *testing.T) { testRandomFaults(t, locks.Fenced) })
+	t.Run("lock.go", func(t *testing.T) { testRandomFaults(t, locks.Small07) })
+	t.Run("production", func(t *testing.T) { testRandomFaults(t, locks.Production07) })
 }
 
 func testRandomFaults(t *testing.T, ch locks.Chapter) {

@@ -29,7 +29,7 @@ const ttl = 3 * time.Second
 // This provokes authentication, renewal and release errors from every lock. It runs in virtual
 // time, because failed renewals are reported only when the lease runs out.
 func TestLocksDoNotLeakPasswords(t *testing.T) {
-	for _, ch := range locks.Packages {
+	for _, ch := range locks.Production {
 		t.Run(ch.Dir, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { testErrorsOmitPassword(t, ch) })
 		})

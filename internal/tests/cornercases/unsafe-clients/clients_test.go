@@ -31,7 +31,7 @@ type user struct {
 
 func users() []user {
 	var all []user
-	for _, ch := range locks.Packages {
+	for _, ch := range locks.Production {
 		all = append(all, lockUser(ch))
 		if !ch.HasQueue {
 			all = append(all, lockUser(ch.Small()))
@@ -140,7 +140,7 @@ func TestProductionLocksRefuseUnsafeAutoPipelining(t *testing.T) {
 func TestEveryNodeOfAQuorumIsChecked(t *testing.T) {
 	nodes := []redis.UniversalClient{plain(t), plain(t), ringOfTwo(t)}
 	for _, ch := range []locks.Chapter{
-		locks.Redlock, locks.Redlock.Small(), locks.Fenced, locks.Fenced.Small(),
+		locks.Production06, locks.Small06, locks.Production07, locks.Small07,
 	} {
 		_, err := ch.New(locks.Options{}, nodes...).TryLock(t.Context(), "order:1", time.Minute)
 		assert.ErrorContains(t, err, "Ring", ch.Name())
@@ -149,7 +149,7 @@ func TestEveryNodeOfAQuorumIsChecked(t *testing.T) {
 
 func TestCheckOfAnAutoPipelinerDoesNotConnect(t *testing.T) {
 	rdb := pipelined(plain)(t)
-	for _, ch := range locks.Packages {
+	for _, ch := range locks.Production {
 		ch.New(locks.Options{}, rdb)
 	}
 	failover.NewGuard(rdb)

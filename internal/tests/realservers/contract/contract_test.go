@@ -19,7 +19,7 @@ func TestContractOnRealRedis(t *testing.T) {
 	const maxBackoff = 500 * time.Millisecond
 	t.Cleanup(func() { time.Sleep(maxBackoff) })
 
-	for _, ch := range locks.Packages {
+	for _, ch := range locks.Production {
 		t.Run(path.Base(ch.Dir), func(t *testing.T) {
 			t.Parallel()
 			contract.RunOnRealRedis(t, ch)

@@ -54,7 +54,7 @@ func testAllLocks(t *testing.T, admin *redis.Client, newClient func() redis.Univ
 			}
 			return fixture{rdb: rdb, admin: admin, keyPrefix: keyPrefix}
 		}
-		for _, ch := range locks.Packages {
+		for _, ch := range locks.Production {
 			t.Run(name+"/"+ch.Dir, func(t *testing.T) { setUp(t).testLock(t, ch) })
 		}
 		t.Run(name+"/Guard", func(t *testing.T) { setUp(t).testGuard(t) })
@@ -118,7 +118,7 @@ func (f fixture) requireAllKeysPrefixed(t *testing.T) {
 
 // A hook rewrites arguments in place, so a retry that reused them would get the prefix twice.
 func TestRetryIsPrefixedOnce(t *testing.T) {
-	for _, ch := range locks.Packages {
+	for _, ch := range locks.Production {
 		t.Run(ch.Dir, func(t *testing.T) {
 			server := redistest.Start(t)
 			proxy := redistest.NewProxy(t, server.Addr())

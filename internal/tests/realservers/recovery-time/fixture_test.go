@@ -43,10 +43,11 @@ var (
 func chapters() []locks.Chapter {
 	if testenv.Long() {
 		return []locks.Chapter{
-			locks.SafeRelease, locks.Watchdog, locks.Reentrant, locks.Redlock, locks.Fenced,
+			locks.Production03, locks.Production04,
+			locks.Production05, locks.Production06, locks.Production07,
 		}
 	}
-	return []locks.Chapter{locks.Watchdog, locks.Redlock}
+	return []locks.Chapter{locks.Production04, locks.Production06}
 }
 
 // fixture is one chapter's locker and its servers.

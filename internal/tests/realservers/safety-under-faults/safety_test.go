@@ -27,9 +27,10 @@ import (
 
 // testedLocks are the locks that claim to be safe under these faults.
 var testedLocks = []locks.Chapter{
-	locks.SafeRelease, locks.Watchdog, locks.Fair, locks.Reentrant, locks.Redlock, locks.Fenced,
-	locks.SafeRelease.Small(), locks.Watchdog.Small(), locks.Reentrant.Small(),
-	locks.Redlock.Small(), locks.Fenced.Small(),
+	locks.Production03, locks.Production04, locks.Fair,
+	locks.Production05, locks.Production06, locks.Production07,
+	locks.Small03, locks.Small04, locks.Small05,
+	locks.Small06, locks.Small07,
 }
 
 // concurrentCases exceeds what t.Parallel allows on a small machine. The cases mostly sleep.

@@ -18,7 +18,7 @@ import (
 
 // Locks 01 and 02 are not safe once a key has expired, so only plain exclusion is checked.
 func TestFlawedLocksExcludeTheirReleases(t *testing.T) {
-	current01, current02 := lockGo(locks.NaiveSetNX), lockGo(locks.SetNXPX)
+	current01, current02 := lockGo(locks.Small01), lockGo(locks.Small02)
 	for name, openers := range map[string][2]opener{
 		"01 " + v1: {current01, single(v1ch01.New)},
 		"01 " + v2: {current01, single(v2ch01.New)},

@@ -91,7 +91,7 @@ func TestRushIsServedInOrder(t *testing.T) {
 		"time for one attempt":    {roundTrip: 10 * ms, deadline: 15 * ms},
 	} {
 		t.Run(name, func(t *testing.T) {
-			polling, queued := r.run(t, locks.Watchdog), r.run(t, locks.Fair)
+			polling, queued := r.run(t, locks.Production04), r.run(t, locks.Fair)
 			t.Logf("%d grants, and %d without a queue", len(queued), len(polling))
 			require.GreaterOrEqual(t, len(polling), 10)
 			assert.GreaterOrEqual(t, len(queued), len(polling)*8/10)
