@@ -1,5 +1,5 @@
-# Prometheus alerting rules. Under "Alerts", README.md has a runbook for each alert, and says how
-# to point runbook_url at your copy of that page.
+# Prometheus alerting rules. Under "Alerts", README.md links each alert to its runbook, and says
+# how to point runbook_url at your copy of that page.
 #
 # To test: promtool check rules alerts.yml && promtool test rules alerts_test.yml
 groups:

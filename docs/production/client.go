@@ -1,6 +1,6 @@
-// Package production has the client settings and the ACL rules that docs/production.md recommends.
-// The page quotes them, make lift puts the settings into the smoke test, and the tests on real
-// servers use both.
+// Package production has the client settings and the ACL rules that docs/redis-setup.md
+// recommends. The page quotes them, make lift puts the settings into the smoke test, and the tests
+// on real servers use both.
 package production
 
 import (

@@ -140,10 +140,9 @@ func forEachLockFrom(t *testing.T, first locks.Chapter, test func(*service)) {
 
 // runbookSearch returns the pattern of the first search in the runbook.
 func runbookSearch(t *testing.T) *regexp.Regexp {
-	page, err := os.ReadFile("../../../docs/production.md")
+	page, err := os.ReadFile("../../../docs/incidents.md")
 	require.NoError(t, err)
-	_, runbook, _ := strings.Cut(string(page), "## Incident response")
-	_, args, _ := strings.Cut(runbook, "| grep ")
+	_, args, _ := strings.Cut(string(page), "| grep ")
 	pattern := regexp.MustCompile(`^-E '([^']+)'`).FindStringSubmatch(args)
 	require.NotNil(t, pattern, "the runbook's first search must be grep -E 'PATTERN'")
 	return regexp.MustCompilePOSIX(pattern[1])

@@ -1,5 +1,5 @@
 // Package lifting shows how an application uses and tests a copied lock. See docs/lifting.md and
-// docs/lifting-production.md.
+// docs/production.md.
 package lifting
 
 import (

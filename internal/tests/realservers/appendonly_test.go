@@ -15,7 +15,7 @@ import (
 	"example.com/redislock/internal/harness/testenv"
 )
 
-// enableAppendOnly is step 1 of "Enabling appendonly" in docs/production.md.
+// enableAppendOnly is step 1 of "Enabling appendonly" in docs/redis-setup.md.
 func enableAppendOnly(t *testing.T, rdb *redis.Client) {
 	require.NoError(t, rdb.ConfigSet(ctx, "appendonly", "yes").Err())
 	require.NoError(t, rdb.ConfigSet(ctx, "appendfsync", "always").Err())
@@ -82,7 +82,7 @@ func TestAppendOnlyCheckRejectsACrashDuringTheRewrite(t *testing.T) {
 	assert.EqualValues(t, keys, rdb.DBSize(ctx).Val())
 }
 
-// This follows "Permissions" in docs/production.md. Some servers replay a script's writes as the
+// This follows "Permissions" in docs/redis-setup.md. Some servers replay a script's writes as the
 // user default, and drop those that it may not make.
 func TestDisabledDefaultUserKeepsTheAppendOnlyData(t *testing.T) {
 	redistest.NeedVersion(t, "7", "the documented ACL rules")

@@ -16,7 +16,7 @@ import (
 	"example.com/redislock/internal/harness/testenv"
 )
 
-// This follows the check that opens "Planned failovers" in docs/production.md.
+// This follows the check that opens "Planned failovers" in docs/redis-setup.md.
 func TestFailoverCheckWaitsForALoadingReplica(t *testing.T) {
 	redistest.NeedVersion(t, "7", "loading-process-events-interval-bytes")
 	t.Parallel()
@@ -62,7 +62,7 @@ func TestFailoverCheckWaitsForALoadingReplica(t *testing.T) {
 	assert.Equal(t, "A", replica.Get(ctx, lockKey).Val(), "the replica has the lock")
 }
 
-// This follows "Planned failovers" in docs/production.md, with a replica that lacks the lock when
+// This follows "Planned failovers" in docs/redis-setup.md, with a replica that lacks the lock when
 // the shutdown begins, up to the restart of the old primary.
 func TestStoppingASentinelPrimaryKeepsTheLock(t *testing.T) {
 	testenv.SkipUnlessLong(t)

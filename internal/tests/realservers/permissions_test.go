@@ -18,7 +18,7 @@ import (
 	"example.com/redislock/internal/harness/testenv"
 )
 
-// The ACL rules in docs/production.md are enough to acquire, wait for, extend and release each
+// The ACL rules in docs/redis-setup.md are enough to acquire, wait for, extend and release each
 // lock, with the options DB and ClientName. TestLocksStaySafe covers Cluster and Sentinel.
 func TestDocumentedACLRulesAreSufficient(t *testing.T) {
 	t.Parallel()

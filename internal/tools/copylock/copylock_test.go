@@ -49,8 +49,12 @@ func newFixture(t *testing.T) *fixture {
 			"import \"example.com/redislock/07-failover-demo/monitor\"\n",
 		monitorDir + "/alerts.yml": "url: https://example.com/redislock/" + monitorDir + "/README.md\n",
 		monitorDir + "/README.md": "[a](../README.md) [b](alerts.yml) [c](hook_test.go) " +
-			"[d](../../docs/production.md#x)\n<!-- not run -->\ngo run ./" + monitorDir + "/audit\n",
-		runbookPage: "[a](../" + monitorDir + "/README.md#x) [b](#y) [c](https://redis.io)\n",
+			"[d](../../docs/incidents.md#x)\n<!-- not run -->\ngo run ./" + monitorDir + "/audit\n",
+		"docs/incidents.md": "[a](../" + monitorDir + "/README.md#x) " +
+			"[b](#y) [c](https://redis.io)\n",
+		"docs/redis-setup.md": "[a](production.md#x) [b](choosing.md#y)\n",
+		"docs/production.md":  "[a](migrating.md)\n",
+		"docs/migrating.md":   "[a](redis-setup.md)\n",
 	})
 	module := repotest.Dir(t, gosource.Files{"go.mod": "module example.com/shop\n"})
 	return &fixture{t: t, repo: r, dest: filepath.Join(module, "internal", "lock")}
@@ -149,9 +153,12 @@ func TestMonitorRefersToItsNewLocation(t *testing.T) {
 	for name, want := range map[string]string{
 		"audit/main.go": `import "example.com/shop/internal/lock/monitor"`,
 		"alerts.yml":    "https://example.com/redislock/internal/lock/monitor/README.md",
-		"README.md": "a [b](alerts.yml) c [d](production.md#x)\n" +
+		"README.md": "a [b](alerts.yml) c [d](incidents.md#x)\n" +
 			"go run ./internal/lock/monitor/audit\n\nCopied from",
-		"production.md": "[a](README.md#x) [b](#y) [c](https://redis.io)\n",
+		"incidents.md":   "[a](README.md#x) [b](#y) [c](https://redis.io)\n",
+		"redis-setup.md": "[a](production.md#x) b\n",
+		"production.md":  "[a](migrating.md)\n",
+		"migrating.md":   "[a](redis-setup.md)\n",
 	} {
 		assert.Contains(t, f.read("monitor/"+name), want)
 	}

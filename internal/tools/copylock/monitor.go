@@ -12,11 +12,13 @@ import (
 	"example.com/redislock/internal/tools/repo"
 )
 
-// WITH=monitor copies the monitor without its tests, and the runbook.
-const (
-	monitorDir  = "07-failover-demo/monitor"
-	runbookPage = "docs/production.md"
-)
+// WITH=monitor copies this directory without its tests, and runbookPages.
+const monitorDir = "07-failover-demo/monitor"
+
+// runbookPages are the runbook, and the pages with the procedures and settings that it refers to.
+var runbookPages = []string{
+	"docs/incidents.md", "docs/redis-setup.md", "docs/production.md", "docs/migrating.md",
+}
 
 var (
 	relativeLink = regexp.MustCompile(`\[([^\]]*)\]\(([^):#]+)(#[^)]*)?\)`)
@@ -26,9 +28,9 @@ var (
 func (b *bundle) addMonitor(r *repo.Repo, dest destination) error {
 	b.withMonitor = true
 	b.dependencies = append(slices.Clone(b.dependencies), prometheus)
-	b.advice += "For the monitor, see monitor/README.md and monitor/production.md.\n"
+	b.advice += "For the monitor, see monitor/README.md. Its runbook is monitor/incidents.md.\n"
 
-	names := []string{runbookPage}
+	names := slices.Clone(runbookPages)
 	collect := func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
 			names = append(names, name)
@@ -70,7 +72,7 @@ func (b *bundle) addMonitor(r *repo.Repo, dest destination) error {
 
 // nameInMonitor returns a repository file's name in the copied monitor, and whether it is copied.
 func nameInMonitor(name string) (string, bool) {
-	if name == runbookPage {
+	if slices.Contains(runbookPages, name) {
 		return path.Base(name), true
 	}
 	inner, ok := strings.CutPrefix(name, monitorDir+"/")

@@ -9,11 +9,11 @@ import (
 const overrideWarning = `
 Your go.work or a replace directive may select another go-redis, and some are
 unsafe. After the commands below, run "go list -m ` + goRedisPath + `",
-and look up the result under "go-redis versions" in docs/production.md.
+and look up the result under "go-redis versions" in docs/redis-setup.md.
 `
 
 const unsafeReplacement = `nothing was changed, because a replace directive selects go-redis %s,
-which this lock cannot use safely. See "go-redis versions" in docs/production.md.
+which this lock cannot use safely. See "go-redis versions" in docs/redis-setup.md.
 Run this in %s, and then repeat your command:
 
   go mod edit -dropreplace %s`

@@ -55,7 +55,7 @@ options suit a lock. Read %s/README.md before you deploy.
 	return err
 }
 
-// settingsFile has a function for each group of client settings that docs/production.md recommends.
+// settingsFile has a function for each group of client settings in docs/redis-setup.md.
 const settingsFile = "docs/production/client.go"
 
 // recommendedSettings returns the bodies of those functions, by name.

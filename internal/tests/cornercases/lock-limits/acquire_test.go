@@ -300,7 +300,7 @@ func (f *fixture) openConnections(n int) {
 	}
 }
 
-// The Sentinel settings in docs/production.md turn off go-redis's retries.
+// The Sentinel settings in docs/redis-setup.md turn off go-redis's retries.
 func TestLockWithoutRetriesIsFragile(t *testing.T) {
 	noRetries := func(o *redis.Options) { o.MaxRetries = -1 }
 	t.Run("broken connection", func(t *testing.T) {

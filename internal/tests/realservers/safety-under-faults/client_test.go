@@ -18,7 +18,7 @@ import (
 type settings string
 
 const (
-	recommended settings = "recommended settings" // by docs/production.md
+	recommended settings = "recommended settings" // by docs/redis-setup.md
 	defaults    settings = "go-redis's defaults"
 )
 

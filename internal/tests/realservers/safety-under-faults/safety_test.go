@@ -2,7 +2,7 @@
 // on real servers.
 //
 // A test case is a topology and a fault. The servers have TLS and the ACL rules of
-// docs/production.md, and the clients have that page's settings. All locks run on the case's
+// docs/redis-setup.md, and the clients have that page's settings. All locks run on the case's
 // servers at the same time, each with its own keys, clients and network links: a workload of
 // contending clients, and quiet holders that send nothing but renewals.
 //
