@@ -22,16 +22,12 @@ type Decl struct {
 
 	// Byte offsets into FileText. DocStart equals Start if there is no doc comment.
 	DocStart, Start, End int
-	NextLine             int // the line after the declaration, or after its group
 
 	value ast.Expr // the initial value of a constant or variable, if any
 }
 
 // String returns the declaration without its doc comment.
 func (d Decl) String() string { return d.FileText[d.Start:d.End] }
-
-// Doc returns the doc comment, including its slashes.
-func (d Decl) Doc() string { return d.FileText[d.DocStart:d.Start] }
 
 // WithDoc returns the declaration with its doc comment.
 func (d Decl) WithDoc() string {
@@ -105,7 +101,6 @@ func offset(pos token.Pos) int { return int(pos) - 1 }
 
 // split returns one Decl for each name that top declares.
 func split(file, text string, top ast.Decl) []Decl {
-	restOfLine, _, _ := strings.Cut(text[offset(top.End()):], "\n")
 	newDecl := func(name string, node ast.Node, doc *ast.CommentGroup) Decl {
 		if group, ok := top.(*ast.GenDecl); ok && !group.Lparen.IsValid() {
 			node, doc = group, group.Doc // include the keyword
@@ -113,7 +108,6 @@ func split(file, text string, top ast.Decl) []Decl {
 		d := Decl{
 			Name: name, File: file, FileText: text, Node: node,
 			DocStart: offset(node.Pos()), Start: offset(node.Pos()), End: offset(node.End()),
-			NextLine: min(offset(top.End())+len(restOfLine)+1, len(text)),
 		}
 		if doc != nil {
 			d.DocStart = offset(doc.Pos())
