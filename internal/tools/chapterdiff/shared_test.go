@@ -36,14 +36,12 @@ func TestSharedDeclarationsAreEqual(t *testing.T) {
 
 func TestDriftNamesTheChaptersOnEachSide(t *testing.T) {
 	const fixed, old = "package p\n\nconst a = 2\n", "package p\n\nconst a = 1\n"
-	r := repotest.Dir(t, gosource.Files{
+	root := repotest.Dir(t, gosource.Files{
 		"01-naive-setnx/lock.go":  old + "func Do() {}\n",
 		"02-set-nx-px/lock.go":    fixed + "func Do(int) {}\n",
 		"03-safe-release/lock.go": old,
 	})
-	loaded, err := repo.Load(r)
-	require.NoError(t, err)
-	reports := findDrift(t, loaded)
+	reports := findDrift(t, repotest.Load(t, root))
 	require.Len(t, reports, 1)
 	assert.Regexp(t, `(?s)--- a in 01, 03\n\+\+\+ a in 02\n.*-const a = 1\n\+const a = 2`, reports[0])
 }

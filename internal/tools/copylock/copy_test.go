@@ -37,8 +37,7 @@ func TestCopyHasTheLockItsTestsAndTheLicence(t *testing.T) {
 	} {
 		f := newRealFixture(t)
 		f.mustCopy(Options{Lock: lock, Package: "lease"})
-		files, err := gosource.ReadTree(f.dest, ".go")
-		require.NoError(t, err)
+		files := f.goFiles()
 		assert.Equal(t, want, files.Names())
 		assert.FileExists(t, f.path(licenseFile))
 		assert.Contains(t, files["lock_test.go"], "\n//go:build go1.25\n")
@@ -55,9 +54,7 @@ func TestCopyHasTheSameCodeAndDoesNotMentionTheCourse(t *testing.T) {
 		original := repotest.ReadFile(t, f.repo.Path(ch.Dir+"/lock.go"))
 		assert.Equal(t, tokens(original), tokens(f.read("lock.go")))
 
-		files, err := gosource.ReadTree(f.dest, ".go")
-		require.NoError(t, err)
-		for name, text := range files {
+		for name, text := range f.goFiles() {
 			for _, line := range gosource.Lines(text)[1:] { // The first line gives the origin.
 				assert.NotRegexp(t, course, line, "%s/%s", ch.Dir, name)
 			}

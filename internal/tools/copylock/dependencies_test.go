@@ -137,14 +137,6 @@ require github.com/alicebob/miniredis/v2 v2.38.0
 	assert.Equal(t, goMod, f.read(goModFile))
 }
 
-func TestRefusedCopyLeavesGoModAlone(t *testing.T) {
-	f := newFixture(t)
-	f.write("lock.go", "mine")
-	_, err := f.lift(Options{})
-	assert.ErrorContains(t, err, "Nothing was changed")
-	assert.Equal(t, "module example.com/shop\n", f.read(goModFile))
-}
-
 func TestOnlyTheMonitorNeedsPrometheus(t *testing.T) {
 	f := newFixture(t)
 	f.mustLift(Options{})

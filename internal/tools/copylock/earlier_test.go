@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
@@ -203,10 +202,8 @@ func TestCopyFromAnEditedRepository(t *testing.T) {
 	} {
 		f := newRealFixture(t)
 		f.mustLift(Options{Lock: tc.lock})
-		files, err := gosource.ReadTree(f.dest, ".go")
-		require.NoError(t, err)
 		checksums := manifest{}
-		for name, text := range files {
+		for name, text := range f.goFiles() {
 			f.write(name, strings.ReplaceAll(text, tc.from, tc.to))
 			checksums[name] = checksum(f.read(name))
 		}

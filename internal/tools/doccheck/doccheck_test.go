@@ -1,8 +1,9 @@
 package doccheck
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
@@ -51,10 +52,15 @@ func TestValidPages(t *testing.T) {
 		"<!-- not run: it does not exist yet -->\n`make cake`\n",
 		"<!-- gen:code 02-two#New -->\n```go\nfunc TestNone()\n```\n<!-- /gen -->\n",
 		"````text\n```go\n````\n",
+
+		// Hash signs that start no comment in a command.
+		"```sh\nmake test A=a#b B=\"a #b\"\n```\n\n# Heading",
+		"<!-- not run: y -->\n```sh\nperl -pi -e 's/ # //' \"a\"#b\n```",
+		"<!-- gen:output go vet -->\n```console\n$ go vet\n# example.com/x\n```\n<!-- /gen -->",
+		"```yaml\n# why\n```",
+		"````text\n```sh\n# why\n```\n````",
 	} {
-		if err := checkText(t, text); err != nil {
-			t.Errorf("%q: %v", text, err)
-		}
+		assert.NoError(t, checkText(t, text), "%q", text)
 	}
 }
 
@@ -94,9 +100,7 @@ func TestInvalidPages(t *testing.T) {
 
 		{"a\n```go\nx := 1\n```", "docs/x.md:2: pasted Go code"},
 	} {
-		if err := checkText(t, tc.text); err == nil || !strings.Contains(err.Error(), tc.want) {
-			t.Errorf("%q: got %v, want %q", tc.text, err, tc.want)
-		}
+		assert.ErrorContains(t, checkText(t, tc.text), tc.want, "%q", tc.text)
 	}
 }
 
@@ -113,23 +117,6 @@ func TestCommentsInCommandsAreRejected(t *testing.T) {
 		"\n\n`go tool maketargets try # why`",
 		"\n\n`REDIS_ADDR=x go test # why`",
 	} {
-		err := checkText(t, text)
-		if want := "docs/x.md:3: " + errComment.Error(); err == nil || err.Error() != want {
-			t.Errorf("%q: got %v, want %q", text, err, want)
-		}
-	}
-}
-
-func TestOtherHashSignsAreAccepted(t *testing.T) {
-	for _, text := range []string{
-		"```sh\nmake test A=a#b B=\"a #b\"\n```\n\n# Heading",
-		"<!-- not run: y -->\n```sh\nperl -pi -e 's/ # //' \"a\"#b\n```",
-		"<!-- gen:output go vet -->\n```console\n$ go vet\n# example.com/x\n```\n<!-- /gen -->",
-		"```yaml\n# why\n```",
-		"````text\n```sh\n# why\n```\n````",
-	} {
-		if err := checkText(t, text); err != nil {
-			t.Errorf("%q: %v", text, err)
-		}
+		assert.EqualError(t, checkText(t, text), "docs/x.md:3: "+errComment.Error(), "%q", text)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"os"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 )
@@ -30,9 +32,7 @@ func TestMutex(t *testing.T) {
 func New(t *testing.T, extra gosource.Files) *repo.Repo {
 	t.Helper()
 	root := Dir(t, twoChapters)
-	if err := extra.Write(root); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, extra.Write(root))
 	return Load(t, root)
 }
 
@@ -40,9 +40,7 @@ func New(t *testing.T, extra gosource.Files) *repo.Repo {
 func Load(t *testing.T, root string) *repo.Repo {
 	t.Helper()
 	r, err := repo.Load(root)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return r
 }
 
@@ -50,9 +48,7 @@ func Load(t *testing.T, root string) *repo.Repo {
 func Real(t *testing.T) *repo.Repo {
 	t.Helper()
 	r, err := repo.Current()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return r
 }
 
@@ -60,9 +56,7 @@ func Real(t *testing.T) *repo.Repo {
 func Dir(t *testing.T, files gosource.Files) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := files.Write(dir); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, files.Write(dir))
 	return dir
 }
 
@@ -70,8 +64,6 @@ func Dir(t *testing.T, files gosource.Files) string {
 func ReadFile(t *testing.T, file string) string {
 	t.Helper()
 	data, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return string(data)
 }
