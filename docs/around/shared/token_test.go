@@ -25,6 +25,15 @@ const (
 	refreshKey = "{shop}:refresh"
 )
 
+// loggedIn runs test in virtual time, with a client of a Redis that has a refresh token.
+func loggedIn(t *testing.T, test func(*sim.World, *sim.Node, redis.UniversalClient)) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		node.Set(refreshKey, "refresh 1", 0)
+		test(w, node, w.AddClient("A", node).Redis())
+	})
+}
+
 // Ten servers need a new access token, and the refresh token is single-use.
 // Covers U7 in docs/faults.md.
 func TestAccessToken(t *testing.T) {
@@ -101,10 +110,7 @@ func TestAccessTokenAfterAnIncompleteResponse(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			timeline.Run(t, func(w *sim.World) {
-				node := w.AddNode("Redis")
-				node.Set(refreshKey, "refresh 1", 0)
-				rdb := w.AddClient("A", node).Redis()
+			loggedIn(t, func(w *sim.World, node *sim.Node, rdb redis.UniversalClient) {
 				refresh := func(context.Context, string) (Tokens, error) { return tt.tokens, nil }
 
 				access, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", refresh)
@@ -137,10 +143,7 @@ func TestAccessTokenIsNotStored(t *testing.T) {
 
 // Redis restarts with its data while the provider replies. go-redis's own retries end sooner.
 func TestAccessTokenIsStoredAfterARestart(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
-		node.Set(refreshKey, "refresh 1", 0)
-		rdb := w.AddClient("A", node).Redis()
+	loggedIn(t, func(w *sim.World, node *sim.Node, rdb redis.UniversalClient) {
 		time.AfterFunc(time.Second, node.Crash)
 		time.AfterFunc(20*time.Second, node.Restart)
 
@@ -217,10 +220,7 @@ func TestAccessTokenDoesNotRefreshAfterALoss(t *testing.T) {
 }
 
 func TestAccessTokenLimitsAHungRefresh(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
-		node.Set(refreshKey, "refresh 1", 0)
-		rdb := w.AddClient("A", node).Redis()
+	loggedIn(t, func(w *sim.World, node *sim.Node, rdb redis.UniversalClient) {
 		_, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", slowRefresh(10*time.Minute))
 		assert.ErrorIs(t, err, context.DeadlineExceeded)
 		assert.Equal(t, time.Minute, w.Now())
@@ -277,10 +277,7 @@ func changeLogin(w *sim.World, login, rotated string, n int) {
 
 // Without a logout, a loss must not discard the only valid refresh token.
 func TestAccessTokenIsStoredAfterALoss(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
-		node.Set(refreshKey, "refresh 1", 0)
-		rdb := w.AddClient("A", node).Redis()
+	loggedIn(t, func(w *sim.World, node *sim.Node, rdb redis.UniversalClient) {
 		time.AfterFunc(time.Second, func() { node.Delete("lock:shop") })
 
 		access, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", slowRefresh(15*time.Second))

@@ -11,11 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	saferelease "example.com/redislock/03-safe-release/production"
-	"example.com/redislock/04-watchdog/fair"
 	watchdog "example.com/redislock/04-watchdog/production"
-	reentrant "example.com/redislock/05-reentrant/production"
-	redlock "example.com/redislock/06-redlock/production"
 	failover "example.com/redislock/07-failover-demo/production"
+	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
 )
@@ -47,14 +45,18 @@ func TestSortedOrderDoesNotDeadlock(t *testing.T) {
 }
 
 func TestSeveralLocksOrNone(t *testing.T) {
-	for _, chapter := range []string{"04", "fair", "05", "06"} {
-		t.Run(chapter, func(t *testing.T) {
+	for name, chapter := range map[string]locks.Chapter{
+		"04":   locks.Production04,
+		"fair": locks.Fair,
+		"05":   locks.Production05,
+		"06":   locks.Production06,
+	} {
+		t.Run(name, func(t *testing.T) {
 			history := timeline.Run(t, func(w *sim.World) {
 				node := w.AddNode("N1")
 				client := w.AddClient("A", node)
-				do := chapterDo(t, chapter, []redis.UniversalClient{
-					client.Redis(), client.Connect(w.AddNode("N2")), client.Connect(w.AddNode("N3")),
-				})
+				n2, n3 := client.Connect(w.AddNode("N2")), client.Connect(w.AddNode("N3"))
+				do := chapter.New(locks.Options{}, client.Redis(), n2, n3).Do
 				keys := []string{"c", "a", "b", "a"}
 				runs := 0
 				work := func(context.Context) error {
@@ -106,24 +108,6 @@ func TestSeveralLocksHideAllFencesButTheLast(t *testing.T) {
 		assert.EqualValues(w, 101, fence)
 		assert.Equal(w, "1", node.Value(locker.CounterKey("a")))
 	})
-}
-
-func chapterDo(t *testing.T, chapter string, nodes []redis.UniversalClient) doFunc {
-	t.Helper()
-	switch chapter {
-	case "04":
-		return watchdog.New(nodes[0]).Do
-	case "fair":
-		return fair.New(nodes[0]).Do
-	case "05":
-		return reentrant.New(nodes[0]).Do
-	case "06":
-		locker, err := redlock.New(nodes)
-		require.NoError(t, err)
-		return locker.Do
-	}
-	t.Fatalf("unknown chapter %q", chapter)
-	return nil
 }
 
 func withoutRenewal(rdb redis.UniversalClient) doFunc { return saferelease.New(rdb).Do }

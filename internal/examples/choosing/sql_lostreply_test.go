@@ -11,21 +11,15 @@ import (
 
 func TestSQLAfterALostReply(t *testing.T) {
 	db := pgtest.Start(t)
-	_, err := db.Exec(fixtureSQL + paymentsSQL)
-	require.NoError(t, err)
+	exec(t, db, fixtureSQL+paymentsSQL)
 
 	t.Run("outside a transaction, a sale takes two items", func(t *testing.T) {
-		_, err := pgtest.LoseReply(t, db, "UPDATE 1").Exec(sellSQL, 1)
-		require.NoError(t, err)
+		exec(t, pgtest.LoseReply(t, db, "UPDATE 1"), sellSQL, 1)
 		assert.Equal(t, 1, scanInt(t, db.QueryRow("SELECT stock FROM items WHERE id = 1")))
 	})
 
 	t.Run("outside a transaction, a write looks like a conflict", func(t *testing.T) {
-		result, err := pgtest.LoseReply(t, db, "UPDATE 1").Exec(updateOfferSQL, 1, 95, 12)
-		require.NoError(t, err)
-		rows, err := result.RowsAffected()
-		require.NoError(t, err)
-		assert.Zero(t, rows)
+		assert.Zero(t, exec(t, pgtest.LoseReply(t, db, "UPDATE 1"), updateOfferSQL, 1, 95, 12))
 		assert.Equal(t, 95, scanInt(t, db.QueryRow("SELECT price FROM offers")))
 	})
 
@@ -38,15 +32,13 @@ func TestSQLAfterALostReply(t *testing.T) {
 		assert.Equal(t, 3, scanInt(t, db.QueryRow(stockSQL)))
 
 		tx = begin(t, pgtest.LoseReply(t, db, "COMMIT"))
-		_, err = tx.Exec(sellSQL, 2)
-		require.NoError(t, err)
+		exec(t, tx, sellSQL, 2)
 		require.Error(t, tx.Commit())
 		assert.Equal(t, 2, scanInt(t, db.QueryRow(stockSQL)), "committed despite the error")
 	})
 
 	t.Run("with a request ID, the resend is harmless", func(t *testing.T) {
-		_, err := pgtest.LoseReply(t, db, "UPDATE 1").Exec(creditSQL, "request:1", 1, 50)
-		require.NoError(t, err)
+		exec(t, pgtest.LoseReply(t, db, "UPDATE 1"), creditSQL, "request:1", 1, 50)
 		assert.Equal(t, 150, scanInt(t, db.QueryRow("SELECT balance FROM accounts")))
 	})
 }

@@ -26,8 +26,7 @@ INSERT INTO jobs VALUES (1, 'done'), (2, 'new'), (3, 'new');`
 
 func TestSQL(t *testing.T) {
 	db := pgtest.Start(t)
-	_, err := db.Exec(fixtureSQL + paymentsSQL)
-	require.NoError(t, err)
+	exec(t, db, fixtureSQL+paymentsSQL)
 
 	t.Run("conditional decrement does not oversell", func(t *testing.T) {
 		assert.Equal(t, 3, execConcurrently(t, db, sellSQL, 1))
@@ -63,13 +62,11 @@ func TestSQL(t *testing.T) {
 		holder, waiter := begin(t, db), begin(t, db)
 		require.Equal(t, 3, scanInt(t, holder.QueryRow(lockItemSQL, 2)))
 
-		_, err := waiter.Exec("SET LOCAL lock_timeout = '50ms'")
-		require.NoError(t, err)
-		_, err = waiter.Exec(lockItemSQL, 2)
+		exec(t, waiter, "SET LOCAL lock_timeout = '50ms'")
+		_, err := waiter.Exec(lockItemSQL, 2)
 		require.ErrorContains(t, err, "lock timeout")
 
-		_, err = holder.Exec(sellSQL, 2)
-		require.NoError(t, err)
+		exec(t, holder, sellSQL, 2)
 		require.NoError(t, holder.Commit())
 		assert.Equal(t, 2, scanInt(t, db.QueryRow(lockItemSQL, 2)))
 	})

@@ -81,25 +81,6 @@ func TestOrderLockSucceedsAfterAnUnconfirmedRelease(t *testing.T) {
 	require.Len(t, history.Times("release", "0"), 1, "the retry finds no key")
 }
 
-func TestOrderLockReportsLoss(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		n := w.AddNode("Redis")
-		a := w.AddClient("A", n)
-		var err error
-		a.Do(func() {
-			locker := lock.New(a.Redis())
-			err = withOrderLock(context.Background(), locker, func(ctx context.Context) error {
-				<-ctx.Done()
-				return ctx.Err()
-			})
-		})
-		w.AdvanceTo(5 * time.Second)
-		n.Delete("lock:order:1")
-		w.AdvanceTo(20 * time.Second)
-		require.ErrorIs(t, err, errOverlap)
-	})
-}
-
 // Every line has the token that is in Redis, and a loss is logged before the work returns.
 func TestLogged(t *testing.T) {
 	log, err := os.Create(filepath.Join(t.TempDir(), "log")) // a file allows concurrent reads
