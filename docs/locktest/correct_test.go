@@ -55,6 +55,7 @@ func TestUnusualLocksPass(t *testing.T) {
 		"late release sends nothing":        {New: stateless(skipsLateRelease)},
 		"one mutex for renewal and release": withMutex(writesOtherKeys),
 		"watchdog reads a global client":    {New: globalClientLock(), Renews: true},
+		"checks the reply of redis.pcall":   checksEveryPcall.adapter(),
 		"owned by a goroutine":              {New: stateless(goroutineOwnedLock)},
 
 		"does not start without Redis": ifDownAtStart(func(locktest.Env) locktest.TryLock {

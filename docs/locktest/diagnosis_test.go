@@ -61,6 +61,8 @@ func TestOneBugGetsOneCause(t *testing.T) {
 		{"safety bug in LostKey", "recreates", renewsByAcquiring(20).adapter()},
 		{"safety bug in PartitionedHolder", "deadline is missing", noDeadline.adapter()},
 		{"liveness bug in MutualExclusion", "outlives", calling(func() { go tickForever() })},
+		{"safety bug in RedisRejectsCommands", "redis.pcall", ignoresFailedSet.adapter()},
+		{"safety bug in FailedRenewal", "redis.pcall", ignoresFailedExpire.adapter()},
 	} {
 		t.Run(test.finding+"/"+test.cause, func(t *testing.T) {
 			summary := summaryOf(t, test.adapter)

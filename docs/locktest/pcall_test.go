@@ -3,11 +3,7 @@ package locktest_test
 import (
 	"cmp"
 	"errors"
-	"strings"
-	"testing"
 	"time"
-
-	"github.com/stretchr/testify/assert"
 )
 
 const (
@@ -28,22 +24,11 @@ const (
 		return 1`
 )
 
-func TestUncheckedPcallIsASafetyBug(t *testing.T) {
-	for scenario, lock := range map[string]parts{
-		"RedisRejectsCommands": scripted(uncheckedAcquire, checkedRenewal),
-		"FailedRenewal":        scripted(checkedAcquire, uncheckedRenewal),
-	} {
-		t.Run(scenario, func(t *testing.T) {
-			summary := summaryOf(t, lock.adapter())
-			assert.Regexp(t, "safety bug in "+scenario+"\nlikely bug: .*redis.pcall", summary)
-			assert.Equal(t, 1, strings.Count(summary, " bug in "), summary)
-		})
-	}
-}
-
-func TestCheckedPcallPasses(t *testing.T) {
-	assert.Empty(t, problems(t, scripted(checkedAcquire, checkedRenewal).adapter()))
-}
+var (
+	checksEveryPcall    = scripted(checkedAcquire, checkedRenewal)
+	ignoresFailedSet    = scripted(uncheckedAcquire, checkedRenewal)
+	ignoresFailedExpire = scripted(checkedAcquire, uncheckedRenewal)
+)
 
 // scripted returns a lock with a watchdog and a deadline. It is correct if its scripts are.
 func scripted(acquire, renew string) parts {
