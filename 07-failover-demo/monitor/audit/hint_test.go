@@ -1,15 +1,9 @@
 package main
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"math/big"
-	"net"
+	"net/http/httptest"
 	"testing"
-	"time"
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/stretchr/testify/assert"
@@ -25,7 +19,7 @@ func TestHints(t *testing.T) {
 	secured := redistest.Start(t)
 	require.NoError(t, secured.Client(t).ConfigSet(t.Context(), "requirepass", password).Err())
 	encrypted := miniredis.NewMiniRedis()
-	require.NoError(t, encrypted.StartTLS(selfSignedConfig(t)))
+	require.NoError(t, encrypted.StartTLS(selfSignedConfig()))
 	defer encrypted.Close()
 
 	for want, args := range map[string][]string{
@@ -51,7 +45,7 @@ func TestNoTLSHintForOtherFailures(t *testing.T) {
 	hung.Hang()
 	secured := miniredis.NewMiniRedis()
 	secured.RequireAuth(password)
-	require.NoError(t, secured.StartTLS(selfSignedConfig(t)))
+	require.NoError(t, secured.StartTLS(selfSignedConfig()))
 	defer secured.Close()
 
 	for want, args := range map[string][]string{
@@ -67,16 +61,9 @@ func TestNoTLSHintForOtherFailures(t *testing.T) {
 	}
 }
 
-func selfSignedConfig(t *testing.T) *tls.Config {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	require.NoError(t, err)
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1),
-		NotAfter:     time.Now().Add(time.Hour),
-		IPAddresses:  []net.IP{net.IPv4(127, 0, 0, 1)},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	require.NoError(t, err)
-	certificate := tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
-	return &tls.Config{Certificates: []tls.Certificate{certificate}}
+// selfSignedConfig borrows httptest's certificate for 127.0.0.1, which the system does not trust.
+func selfSignedConfig() *tls.Config {
+	server := httptest.NewTLSServer(nil)
+	defer server.Close()
+	return &tls.Config{Certificates: server.TLS.Certificates}
 }
