@@ -15,19 +15,11 @@ type node interface {
 
 func startNode(scope *redistest.Scope, embedded bool) node {
 	if embedded {
-		return startEmbedded(scope)
+		server := miniredis.RunT(scope)
+		server.ClockTTL(true) // expire keys in real time
+		return embeddedNode{Miniredis: server, scope: scope}
 	}
 	return redistest.Start(scope, "--appendonly", "yes", "--appendfsync", "always")
-}
-
-func startEmbedded(scope *redistest.Scope) node {
-	server := miniredis.NewMiniRedis()
-	server.ClockTTL(true) // expire keys in real time
-	if err := server.StartAddr("127.0.0.1:0"); err != nil {
-		scope.Fatal(err)
-	}
-	scope.Cleanup(server.Close)
-	return embeddedNode{Miniredis: server, scope: scope}
 }
 
 // embeddedNode is a miniredis in this process, for machines without redis-server.

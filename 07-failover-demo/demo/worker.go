@@ -165,10 +165,7 @@ func (w *worker) sellOne(ctx context.Context, held locks.Lock, role role) eventK
 	if lease, ok := held.(locks.Lease); ok {
 		leaseCtx = lease.Context()
 	}
-	var token int64
-	if fenced, ok := held.(interface{ Fence() int64 }); ok {
-		token = fenced.Fence()
-	}
+	token := locks.FenceOf(held)
 
 	stock, err := w.shop.Read(ctx, token)
 	if err != nil {
