@@ -15,6 +15,7 @@ import (
 	"time"
 
 	_ "github.com/lib/pq" // the driver
+	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/harness/redistest"
 )
@@ -36,18 +37,15 @@ func Start(t *testing.T) *sql.DB {
 	initdb, postgres := findProgram(t, "initdb"), findProgram(t, "postgres")
 	// The path of t.TempDir can be too long for a Unix socket.
 	dir, err := os.MkdirTemp("", "redislock-pg")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	command := unprivileged(t, dir)
 
 	dataDir := filepath.Join(dir, "data")
 	create := command(initdb, "--pgdata", dataDir, "--username", "shop", "--auth", "trust",
 		"--encoding", "UTF8", "--no-locale", "--no-sync")
-	if output, err := create.CombinedOutput(); err != nil {
-		t.Fatalf("initdb: %v\n%s", err, output)
-	}
+	initdbOutput, err := create.CombinedOutput()
+	require.NoError(t, err, "initdb: %s", initdbOutput)
 
 	var output bytes.Buffer
 	server := command(postgres, "-D", dataDir,
@@ -59,9 +57,7 @@ func Start(t *testing.T) *sql.DB {
 	process := runServer(t, server)
 
 	db, err := sql.Open("postgres", "host="+dir+" user=shop dbname=postgres sslmode=disable")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { _ = db.Close() })
 	if err := process.Poll(func() (bool, error) { return db.Ping() == nil, nil }); err != nil {
 		process.Crash() // so that output can be read safely
@@ -74,9 +70,7 @@ func Start(t *testing.T) *sql.DB {
 func runServer(t *testing.T, server *exec.Cmd) *redistest.Process {
 	t.Helper()
 	process, err := redistest.Run(t, server)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() {
 		_ = server.Process.Signal(os.Interrupt) // SIGKILL would leak shared memory
 		select {
@@ -104,14 +98,10 @@ func unprivileged(t *testing.T, dir string) func(name string, args ...string) *e
 		return exec.Command
 	}
 	u, err := user.Lookup("postgres")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	uid, _ := strconv.Atoi(u.Uid)
 	gid, _ := strconv.Atoi(u.Gid)
-	if err := os.Chown(dir, uid, gid); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Chown(dir, uid, gid))
 	return func(name string, args ...string) *exec.Cmd {
 		cmd := exec.Command("setpriv", "--reuid", u.Uid, "--regid", u.Gid, "--clear-groups",
 			"--pdeathsig", "SIGKILL", // changing the user clears the one that redistest.Run sets

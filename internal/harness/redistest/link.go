@@ -12,7 +12,6 @@ type Link struct {
 	listener
 
 	mu          sync.Mutex
-	target      string
 	conns       map[*linkConn]bool
 	latency     time.Duration
 	silenced    bool
@@ -38,20 +37,13 @@ type linkConn struct {
 // NewLink starts a link to the server at target.
 func NewLink(t T, target string) *Link {
 	t.Helper()
-	l := &Link{target: target, conns: map[*linkConn]bool{}}
-	l.listen(t, l.route, l.serve)
+	l := &Link{conns: map[*linkConn]bool{}}
+	l.listen(t, target, l.serve)
 	return l
 }
 
 // ReplicaOf returns the [Start] args of a server that replicates over this link.
 func (l *Link) ReplicaOf() []string { return replicaOf(l.port) }
-
-// Move sends new connections to another server, like a DNS update. Open ones are unaffected.
-func (l *Link) Move(target string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.target = target
-}
 
 // Delay adds d to every round trip, including those of a connection's handshake.
 func (l *Link) Delay(d time.Duration) {
@@ -116,12 +108,6 @@ func (l *Link) Stats() LinkStats {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.stats
-}
-
-func (l *Link) route(net.Conn) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.target
 }
 
 func (l *Link) serve(client, server net.Conn) {

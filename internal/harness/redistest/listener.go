@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -12,14 +13,19 @@ type listener struct {
 	port    int
 	ctx     context.Context // cancelled when the test ends
 	running sync.WaitGroup
+	target  atomic.Pointer[string] // the address of the server
 }
 
 // Addr returns the host and port that clients connect to.
 func (l *listener) Addr() string { return loopback(l.port) }
 
-// listen opens a port. For each client it dials the address that route returns, and calls serve.
-func (l *listener) listen(t T, route func(net.Conn) string, serve func(client, server net.Conn)) {
+// Move sends new connections to another server, like a DNS update. Open ones are unaffected.
+func (l *listener) Move(target string) { l.target.Store(&target) }
+
+// listen opens a port. For each client it dials the server at target, and calls serve.
+func (l *listener) listen(t T, target string, serve func(client, server net.Conn)) {
 	t.Helper()
+	l.Move(target)
 	socket, err := net.Listen("tcp", loopback(0))
 	if err != nil {
 		t.Fatalf("redistest: %v", err)
@@ -34,7 +40,7 @@ func (l *listener) listen(t T, route func(net.Conn) string, serve func(client, s
 	})
 
 	handle := func(client net.Conn) {
-		server, err := new(net.Dialer).DialContext(ctx, "tcp", route(client))
+		server, err := new(net.Dialer).DialContext(ctx, "tcp", *l.target.Load())
 		if err != nil {
 			_ = client.Close()
 			return

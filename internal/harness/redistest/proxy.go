@@ -27,7 +27,6 @@ type Proxy struct {
 	t T
 
 	mu          sync.Mutex
-	target      string
 	partitioned bool
 	refusal     string // the error set by FailCommands
 	clients     []net.Conn
@@ -41,8 +40,8 @@ type proxyRule = resp.Rule[*Late]
 // NewProxy starts a proxy to the server at target. It keeps working if the server restarts.
 func NewProxy(t T, target string) *Proxy {
 	t.Helper()
-	p := &Proxy{t: t, target: target}
-	p.listen(t, p.route, p.serve)
+	p := &Proxy{t: t}
+	p.listen(t, target, p.serve)
 	return p
 }
 
@@ -139,18 +138,12 @@ func (p *Proxy) Requests() []string {
 	return slices.Clone(p.requests)
 }
 
-// Move sends new connections to another server, like a DNS update. Open ones are unaffected.
-func (p *Proxy) Move(target string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.target = target
-}
-
 // serve forwards the requests of one connection, and their replies. Returning closes the
 // connection, which is how a request or a reply gets lost.
 func (p *Proxy) serve(client, server net.Conn) {
 	defer client.Close()
 	defer server.Close()
+	p.register(client)
 	replies := make(chan string)
 	p.running.Go(func() { p.readReplies(server, client, replies) })
 
@@ -221,15 +214,14 @@ func (p *Proxy) readReplies(server, client net.Conn, replies chan<- string) {
 	}
 }
 
-// route registers a new connection, closes it during a Partition, and returns the server's address.
-func (p *Proxy) route(client net.Conn) string {
+// register records a new connection, and closes it during a Partition.
+func (p *Proxy) register(client net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.clients = append(p.clients, client)
 	if p.partitioned {
 		_ = client.Close()
 	}
-	return p.target
 }
 
 // requestPlan is what the proxy does to one request. The zero value forwards it undisturbed.
