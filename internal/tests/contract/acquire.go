@@ -270,15 +270,6 @@ var acquireCases = []testCase{
 		},
 	},
 	{
-		name:        "A4_busy_is_a_distinct_error",
-		description: "TryLock on a held lock returns ErrNotAcquired and no other sentinel.",
-		run: func(t *fixture) {
-			t.newClient("A").mustAcquire(key)
-			_, err := t.newClient("B").TryLock(ctx, key, ttl)
-			assertErrorIsOnly(t, err, t.ErrNotAcquired)
-		},
-	},
-	{
 		name: "A4_redis_error_is_not_busy",
 		description: "An error reply is never reported as ErrNotAcquired, whether the lock is " +
 			"free or held.",

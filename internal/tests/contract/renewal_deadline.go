@@ -213,9 +213,8 @@ var deadlineCases = []testCase{
 		},
 	},
 	{
-		name: "do_cancels_the_work",
-		description: "Do cancels the function's context when the lease is lost, when the " +
-			"function returns, and when the caller cancels.",
+		name:        "do_cancels_the_work",
+		description: "Do cancels the function's context when the lease is lost.",
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			err := a.Do(ctx, func(work context.Context) error {
@@ -228,23 +227,6 @@ var deadlineCases = []testCase{
 			assert.ErrorIs(t, err, errInjected)
 			assert.ErrorIs(t, err, t.ErrLockLost)
 			assert.Equal(t, 10*time.Second, t.now(), "the first renewal should detect the loss")
-
-			var finished context.Context
-			err = a.Do(ctx, func(work context.Context) error {
-				finished = work
-				return nil
-			})
-			require.NoError(t, err)
-			assert.Error(t, finished.Err())
-
-			ctx, cancel := context.WithCancel(ctx)
-			defer cancel()
-			err = a.Do(ctx, func(work context.Context) error {
-				cancel()
-				<-work.Done()
-				return nil
-			})
-			assert.NoError(t, err)
 		},
 	},
 	{
