@@ -43,8 +43,8 @@ func (p pair) String() string { return p.a.name + ", " + p.b.name }
 
 // pairs returns every ordered pair that includes a current version.
 func (l lineage) pairs() (pairs []pair) {
-	for _, current := range []version{l.current, l.currentWithHolder} {
-		pairs = append(pairs, pair{current, l.current}, pair{current, l.currentWithHolder})
+	for _, current := range []version{l.current, l.currentWithHolder()} {
+		pairs = append(pairs, pair{current, l.current}, pair{current, l.currentWithHolder()})
 		for _, released := range l.released {
 			pairs = append(pairs, pair{current, released}, pair{released, current})
 		}
@@ -166,7 +166,7 @@ func awaitReplies() { time.Sleep(time.Millisecond) }
 func TestHolderNameFormat(t *testing.T) {
 	versions := map[string]version{"released fair": releasedFair}
 	for _, l := range lineages {
-		versions[l.name] = l.currentWithHolder
+		versions[l.name] = l.currentWithHolder()
 	}
 	for name, v := range versions {
 		t.Run(name, func(t *testing.T) {

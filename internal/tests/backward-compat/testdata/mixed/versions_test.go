@@ -41,10 +41,17 @@ type version struct {
 
 // lineage has a lock's current version, and the released ones that may run beside it.
 type lineage struct {
-	name                       string
-	nodes                      int
-	current, currentWithHolder version
-	released                   []version
+	name           string
+	nodes          int
+	current        version
+	openWithHolder opener // of the current version
+	released       []version
+}
+
+func (l lineage) currentWithHolder() version {
+	return version{
+		"current with holder", l.openWithHolder, l.current.errNotAcquired, l.current.errStolen,
+	}
 }
 
 // holderName has characters that a lock must escape.
@@ -63,10 +70,7 @@ var lineages = []lineage{
 			"current", single(saferelease.New),
 			saferelease.ErrNotAcquired, saferelease.ErrStolen,
 		},
-		currentWithHolder: version{
-			"current with holder", single(saferelease.New, saferelease.WithHolder(holderName)),
-			saferelease.ErrNotAcquired, saferelease.ErrStolen,
-		},
+		openWithHolder: single(saferelease.New, saferelease.WithHolder(holderName)),
 		released: []version{
 			{v1, single(v1ch03.New), v1ch03.ErrNotAcquired, v1ch03.ErrStolen},
 			{v2, single(v2ch03.New), v2ch03.ErrNotAcquired, v2ch03.ErrStolen},
@@ -82,10 +86,7 @@ var lineages = []lineage{
 			"current", single(watchdog.New),
 			watchdog.ErrNotAcquired, watchdog.ErrStolen,
 		},
-		currentWithHolder: version{
-			"current with holder", single(watchdog.New, watchdog.WithHolder(holderName)),
-			watchdog.ErrNotAcquired, watchdog.ErrStolen,
-		},
+		openWithHolder: single(watchdog.New, watchdog.WithHolder(holderName)),
 		released: []version{
 			{v1, single(v1ch04.New), v1ch04.ErrNotAcquired, v1ch04.ErrStolen},
 			{v2, single(v2ch04.New), v2ch04.ErrNotAcquired, v2ch04.ErrStolen},
@@ -101,10 +102,7 @@ var lineages = []lineage{
 			"current", single(fair.New),
 			fair.ErrNotAcquired, fair.ErrStolen,
 		},
-		currentWithHolder: version{
-			"current with holder", single(fair.New, fair.WithHolder(holderName)),
-			fair.ErrNotAcquired, fair.ErrStolen,
-		},
+		openWithHolder: single(fair.New, fair.WithHolder(holderName)),
 		released: []version{
 			{v1, single(v1ch04.New), v1ch04.ErrNotAcquired, v1ch04.ErrStolen}, // had no fair lock
 			{v2, single(v2fair.New), v2fair.ErrNotAcquired, v2fair.ErrStolen},
@@ -120,10 +118,7 @@ var lineages = []lineage{
 			"current", single(reentrant.New),
 			reentrant.ErrNotAcquired, reentrant.ErrStolen,
 		},
-		currentWithHolder: version{
-			"current with holder", single(reentrant.New, reentrant.WithHolder(holderName)),
-			reentrant.ErrNotAcquired, reentrant.ErrStolen,
-		},
+		openWithHolder: single(reentrant.New, reentrant.WithHolder(holderName)),
 		released: []version{
 			{v1, single(v1ch05.New), v1ch05.ErrNotAcquired, v1ch05.ErrStolen},
 			{v2, single(v2ch05.New), v2ch05.ErrNotAcquired, v2ch05.ErrStolen},
@@ -139,10 +134,7 @@ var lineages = []lineage{
 			"current", quorum(redlock.New),
 			redlock.ErrNotAcquired, redlock.ErrStolen,
 		},
-		currentWithHolder: version{
-			"current with holder", quorum(redlock.New, redlock.WithHolder(holderName)),
-			redlock.ErrNotAcquired, redlock.ErrStolen,
-		},
+		openWithHolder: quorum(redlock.New, redlock.WithHolder(holderName)),
 		released: []version{
 			{v1, quorum(v1ch06.New), v1ch06.ErrNotAcquired, v1ch06.ErrStolen},
 			{v2, quorum(v2ch06.New), v2ch06.ErrNotAcquired, v2ch06.ErrStolen},
@@ -157,10 +149,7 @@ var lineages = []lineage{
 			"current", quorum(failover.New),
 			failover.ErrNotAcquired, failover.ErrStolen,
 		},
-		currentWithHolder: version{
-			"current with holder", quorum(failover.New, failover.WithHolder(holderName)),
-			failover.ErrNotAcquired, failover.ErrStolen,
-		},
+		openWithHolder: quorum(failover.New, failover.WithHolder(holderName)),
 		released: []version{
 			{v1, quorum(v1ch07.New), v1ch07.ErrNotAcquired, v1ch07.ErrStolen},
 			{v2, quorum(v2ch07.New), v2ch07.ErrNotAcquired, v2ch07.ErrStolen},
