@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"example.com/redislock/internal/harness/resp"
 )
 
 // HookFunc adapts a function to [redis.Hook]. It intercepts single commands; next sends one.
@@ -38,6 +40,37 @@ func Delay(d time.Duration) HookFunc {
 		return next(ctx, cmd)
 	}
 }
+
+// OnRequest returns a hook that calls f before each matching command is sent.
+func OnRequest(m resp.Match, f func()) HookFunc {
+	return func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+		if m(Args(cmd)) {
+			f()
+		}
+		return next(ctx, cmd)
+	}
+}
+
+// DelayRequests is like [Delay], for only the matching commands.
+func DelayRequests(m resp.Match, d time.Duration) HookFunc {
+	return OnRequest(m, func() { time.Sleep(d) })
+}
+
+// DelayReplies returns a hook that sleeps for d after each matching command.
+func DelayReplies(m resp.Match, d time.Duration) HookFunc {
+	return func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+		if m(Args(cmd)) {
+			defer time.Sleep(d)
+		}
+		return next(ctx, cmd)
+	}
+}
+
+// ErrorReply is a [redis.Error], for hooks that reply in place of Redis.
+type ErrorReply string
+
+func (e ErrorReply) Error() string { return string(e) }
+func (e ErrorReply) RedisError()   {}
 
 // FlushPools empties every sync.Pool, such as that of the timers with which go-redis waits for a
 // connection. Using a timer outside the bubble that created it is a fatal error. A sync.Pool drops

@@ -14,14 +14,14 @@ import (
 )
 
 // noOutage is the value of fakeRedis.outage for a healthy Redis.
-const noOutage errorReply = ""
+const noOutage sim.ErrorReply = ""
 
 // fakeRedis answers commands from a go-redis hook, which is much faster than the simulator. It
 // stores nothing: it reports redisKey as held, and lets every other script succeed.
 type fakeRedis struct {
 	chapter      locks.Chapter
 	commands     atomic.Int64
-	outage       atomic.Value // the errorReply to every command, unless it is noOutage
+	outage       atomic.Value // the sim.ErrorReply to every command, unless it is noOutage
 	acquireNanos atomic.Int64 // the latency of a successful acquire; needs the wall clock
 }
 
@@ -35,7 +35,7 @@ func (f *fakeRedis) newClient() *redis.Client {
 
 func (f *fakeRedis) process(_ context.Context, cmd redis.Cmder, _ redis.ProcessHook) error {
 	f.commands.Add(1)
-	if outage, _ := f.outage.Load().(errorReply); outage != noOutage {
+	if outage, _ := f.outage.Load().(sim.ErrorReply); outage != noOutage {
 		cmd.SetErr(outage)
 		return outage
 	}

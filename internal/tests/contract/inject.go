@@ -29,12 +29,6 @@ const (
 	replyUpstreamFailure = "upstream failure" // it has, but got no reply
 )
 
-// errorReply is a [redis.Error], for hooks that reply in place of Redis.
-type errorReply string
-
-func (e errorReply) Error() string { return string(e) }
-func (e errorReply) RedisError()   {}
-
 // sendsPerCommand is how often a command is sent before a broken connection becomes an error: once,
 // plus three retries.
 const sendsPerCommand = 4
@@ -75,7 +69,7 @@ func (c *client) replaceNextReply(m resp.Match, reply string) {
 	c.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 		err := next(ctx, cmd)
 		if isNext(sim.Args(cmd)) {
-			return errorReply(reply)
+			return sim.ErrorReply(reply)
 		}
 		return err
 	})

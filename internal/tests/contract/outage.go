@@ -16,6 +16,7 @@ import (
 
 	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // dialErrors are the results of a wrong port and a wrong host name.
@@ -295,7 +296,7 @@ var outageCases = []testCase{
 			var injected atomic.Bool
 			a.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 				if t.now() > 6*time.Second && injected.CompareAndSwap(false, true) {
-					cmd.SetErr(errorReply(replyBusy))
+					cmd.SetErr(sim.ErrorReply(replyBusy))
 					return cmd.Err()
 				}
 				return next(ctx, cmd)

@@ -12,6 +12,7 @@ import (
 
 	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // renewalCases cover when the watchdog renews a lease, and how it retries.
@@ -241,10 +242,7 @@ var renewalCases = []testCase{
 				a := t.newClient("A").withOptions(locks.Options{RenewEvery: renewEvery})
 				lock, err := a.TryLock(ctx, key, 15*time.Second)
 				require.NoError(t, err)
-				a.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-					defer time.Sleep(1500 * time.Millisecond) // virtual
-					return next(ctx, cmd)
-				})
+				a.addHook(sim.DelayReplies(resp.Any, 1500*time.Millisecond))
 				t.advance(2 * time.Minute)
 				assert.NoError(t, lock.cause())
 				assert.NoError(t, lock.Unlock(ctx))

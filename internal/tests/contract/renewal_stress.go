@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/harness/locks"
+	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/testenv"
 )
 
@@ -31,7 +32,7 @@ var stressCases = []testCase{
 			"healthy one, and every lease survives a ten-second outage.",
 		run: func(t *fixture) {
 			healthy := measureLoad(t, noOutage)
-			for _, reply := range []errorReply{replyLoading, replyReadOnly} {
+			for _, reply := range []sim.ErrorReply{replyLoading, replyReadOnly} {
 				failing := measureLoad(t, reply)
 				jitter := healthy.after4s / 10
 				assert.LessOrEqual(t, failing.after4s, healthy.after4s+jitter, reply)
@@ -61,7 +62,7 @@ var stressCases = []testCase{
 type load struct{ after4s, after10s int64 }
 
 // measureLoad runs many holders and waiters while Redis returns outage for ten seconds.
-func measureLoad(t *fixture, outage errorReply) load {
+func measureLoad(t *fixture, outage sim.ErrorReply) load {
 	fake := &fakeRedis{chapter: t.Chapter}
 	rdb := fake.newClient()
 	defer rdb.Close()

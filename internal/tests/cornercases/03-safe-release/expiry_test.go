@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
 	saferelease "example.com/redislock/03-safe-release/production"
@@ -36,13 +35,7 @@ func TestExpiryCountsFromFirstRequest(t *testing.T) {
 		node := w.AddNode("Redis")
 		a := w.AddClient("A", node)
 		a.LoseReply(resp.Acquires, 1)
-		hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-			if cmd.Name() == "eval" { // not the connection handshake
-				defer time.Sleep(100 * time.Millisecond) // virtual
-			}
-			return next(ctx, cmd)
-		}
-		a.Redis().AddHook(sim.HookFunc(hook))
+		a.Redis().AddHook(sim.DelayReplies(resp.Any, 100*time.Millisecond))
 		lock, err := saferelease.New(a.Redis()).TryLock(ctx, "order:1", ttl)
 		require.NoError(w, err)
 		require.InDelta(w, 200*time.Millisecond, w.Now(), float64(10*time.Millisecond))

@@ -1,12 +1,9 @@
 package saferelease_test
 
 import (
-	"context"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
 	saferelease "example.com/redislock/03-safe-release/production"
@@ -33,14 +30,10 @@ func TestPanicDuringRollbackIsContained(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		a := w.AddClient("A", w.AddNode("Redis"))
 		panicked := false
-		hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-			if cmd.Name() == "eval" && strings.HasPrefix(cmd.Args()[1].(string), "-- release") {
-				panicked = true
-				panic("faulty hook")
-			}
-			return next(ctx, cmd)
-		}
-		a.Redis().AddHook(sim.HookFunc(hook))
+		a.Redis().AddHook(sim.OnRequest(resp.Releases, func() {
+			panicked = true
+			panic("faulty hook")
+		}))
 		a.LoseReply(resp.Acquires, always)
 		_, err := saferelease.New(a.Redis()).TryLock(ctx, "order:1", time.Minute)
 		require.Error(w, err)

@@ -1,3 +1,5 @@
+// Package reentrant_test tests how the nested acquisitions of lock 05 share one key, in the
+// simulator. It also model-checks the chapter's protocol against flawed alternatives.
 package reentrant_test
 
 import (
@@ -13,6 +15,7 @@ import (
 	"example.com/redislock/internal/harness/resp"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 var ctx = context.Background()
@@ -25,6 +28,8 @@ const (
 
 // always is a fault count that no retries exhaust.
 const always = 1000
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // fixture is a simulated Redis and one client that holds order:1.
 type fixture struct {

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
@@ -97,15 +96,9 @@ func TestExtendCancelsDerivedContexts(t *testing.T) {
 // that the same owner has acquired since.
 func TestLateGrantSparesANewerLease(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		var replies atomic.Int32
-		hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-			err := next(ctx, cmd)
-			if replies.Add(1) == 1 {
-				time.Sleep(600 * time.Millisecond) // virtual
-			}
-			return err
-		}
-		f.client.Redis().AddHook(sim.HookFunc(hook))
+		var sent atomic.Int32
+		isFirst := func([]string) bool { return sent.Add(1) == 1 }
+		f.client.Redis().AddHook(sim.DelayReplies(isFirst, 600*time.Millisecond))
 		var lateErr error
 		f.client.Do(func() {
 			_, lateErr = f.locker.TryLock(f.ownerCtx, "order:2", 200*time.Millisecond)

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
 	reentrant "example.com/redislock/05-reentrant/production"
@@ -57,13 +56,8 @@ func TestOuterUnlockRemovesDelayedAcquire(t *testing.T) {
 // The outer Unlock removes the token of a failed inner acquire, even before its rollback is sent.
 func TestOuterUnlockDoesNotWaitForARollback(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
-		slowReply := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-			if resp.Acquires(sim.Args(cmd)) {
-				defer time.Sleep(3 * time.Second) // the rollback waits for this
-			}
-			return next(ctx, cmd)
-		}
-		f.client.Redis().AddHook(sim.HookFunc(slowReply))
+		slowReply := sim.DelayReplies(resp.Acquires, 3*time.Second) // the rollback waits for it
+		f.client.Redis().AddHook(slowReply)
 		_, err := f.locker.TryLock(f.ownerCtx, "order:1", ttl)
 		require.Error(f, err)
 		require.Equal(f, 2, f.depth())

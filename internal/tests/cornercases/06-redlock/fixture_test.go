@@ -1,9 +1,10 @@
+// Package redlock_test model-checks lock 06 and tests it on simulated nodes that hang, crash or
+// disagree. The conformance suite covers it only with a single node.
 package redlock_test
 
 import (
 	"context"
 	"fmt"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,6 +15,7 @@ import (
 	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 var ctx = context.Background()
@@ -36,6 +38,8 @@ const noTTL = 0
 func deadlineFor(sent, ttl time.Duration) time.Duration {
 	return sent + ttl - ttl/100 - 2*time.Millisecond
 }
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // fixture is a set of simulated Redis nodes.
 type fixture struct {
@@ -131,19 +135,4 @@ func commandTimes(history *sim.History, node, script string) (times []time.Durat
 		}
 	}
 	return times
-}
-
-// isScript reports whether cmd runs the Lua script whose first line has this name.
-func isScript(cmd redis.Cmder, name string) bool {
-	return strings.Contains(cmd.String(), "-- "+name+":")
-}
-
-// delayScript returns a hook that delays the named script in virtual time.
-func delayScript(name string, d time.Duration) sim.HookFunc {
-	return func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-		if isScript(cmd, name) {
-			time.Sleep(d)
-		}
-		return next(ctx, cmd)
-	}
 }

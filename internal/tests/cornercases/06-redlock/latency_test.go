@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
 	redlock "example.com/redislock/06-redlock/production"
@@ -67,7 +66,7 @@ func TestDefaultTimeoutAllowsForNewConnections(t *testing.T) {
 		const roundTrip = 20 * time.Millisecond
 		client := f.newClient("A")
 		for _, link := range client.links {
-			link.Redis().AddHook(delayScript("acquire", 5*roundTrip))
+			link.Redis().AddHook(sim.DelayRequests(resp.Acquires, 5*roundTrip))
 		}
 		f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
 		lock, err := client.TryLock(ctx, "order:1", time.Second)
@@ -122,7 +121,7 @@ func TestSplitVoteGivesUpQuickly(t *testing.T) {
 func TestSplitVoteWaitsForADistantNode(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
-		client.links[2].Redis().AddHook(delayScript("acquire", 200*time.Millisecond))
+		client.links[2].Redis().AddHook(sim.DelayRequests(resp.Acquires, 200*time.Millisecond))
 		f.nodes[0].Set(redisKey, otherToken, ttl)
 		for range 5 {
 			require.NoError(f, f.mustAcquire(client).Unlock(ctx))
@@ -134,7 +133,7 @@ func TestSplitVoteWaitsForADistantNode(t *testing.T) {
 func TestSplitVoteWaitsForANodeThatWasBusy(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
-		client.links[2].Redis().AddHook(delayScript("acquire", 200*time.Millisecond))
+		client.links[2].Redis().AddHook(sim.DelayRequests(resp.Acquires, 200*time.Millisecond))
 		f.nodes[0].Set(redisKey, otherToken, ttl)
 		f.nodes[2].Set(redisKey, otherToken, time.Second)
 		_, err := client.TryLock(ctx, "order:1", ttl)
@@ -149,7 +148,7 @@ func TestSplitVoteWaitsForANodeThatWasBusy(t *testing.T) {
 func TestSplitVoteForgetsAnOldOutage(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
-		client.links[2].Redis().AddHook(delayScript("acquire", 200*time.Millisecond))
+		client.links[2].Redis().AddHook(sim.DelayRequests(resp.Acquires, 200*time.Millisecond))
 		f.nodes[2].Crash()
 		require.NoError(f, f.mustAcquire(client).Unlock(ctx))
 		f.AdvanceTo(5 * time.Second)
@@ -180,7 +179,7 @@ func TestQueuedRollbackDoesNotBlockItsNode(t *testing.T) {
 func TestSlowNodeCatchesUp(t *testing.T) {
 	history := withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
-		client.links[2].Redis().AddHook(delayScript("release", 20*time.Millisecond))
+		client.links[2].Redis().AddHook(sim.DelayRequests(resp.Releases, 20*time.Millisecond))
 		f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
 		for range 50 {
 			require.NoError(f, f.mustAcquire(client).Unlock(ctx))
@@ -198,10 +197,9 @@ func TestSplitVoteDoesNotWaitForANodeThatIsAlwaysLate(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
 		var latency atomic.Int64
-		client.links[2].Redis().AddHook(sim.HookFunc(
-			func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-				return delayScript("acquire", time.Duration(latency.Load()))(ctx, cmd, next)
-			}))
+		client.links[2].Redis().AddHook(sim.OnRequest(resp.Acquires, func() {
+			time.Sleep(time.Duration(latency.Load()))
+		}))
 		f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
 		f.nodes[0].Set(redisKey, otherToken, ttl)
 		lockOtherNames := func() {
@@ -252,8 +250,8 @@ func TestLockRetriesInsteadOfWaitingForASlowNode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withNodes(t, 3, func(f *fixture) {
 				client := f.newClient("A", tc.options...)
-				client.links[1].Redis().AddHook(delayScript("acquire", tc.quorumLatency))
-				client.links[2].Redis().AddHook(delayScript("acquire", slow))
+				client.links[1].Redis().AddHook(sim.DelayRequests(resp.Acquires, tc.quorumLatency))
+				client.links[2].Redis().AddHook(sim.DelayRequests(resp.Acquires, slow))
 				f.AtEnd(func() { time.Sleep(time.Second) }) // lets the delayed commands finish
 				f.nodes[1].Set(redisKey, otherToken, tc.keyTTL)
 

@@ -9,6 +9,7 @@ import (
 
 	redlock "example.com/redislock/06-redlock/production"
 	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // Unlock needs the hung node for its quorum and times out after two seconds. The second call
@@ -36,8 +37,8 @@ func TestUnlockRetriesOnlyUnconfirmedNodes(t *testing.T) {
 func TestReleaseAfterASlowAcquireGetsItsFullTime(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A", redlock.WithRequestTimeout(2*time.Second))
-		client.links[2].Redis().AddHook(delayScript("acquire", 1900*time.Millisecond))
-		client.links[2].Redis().AddHook(delayScript("release", 300*time.Millisecond))
+		client.links[2].Redis().AddHook(sim.DelayRequests(resp.Acquires, 1900*time.Millisecond))
+		client.links[2].Redis().AddHook(sim.DelayRequests(resp.Releases, 300*time.Millisecond))
 		require.NoError(f, f.mustAcquire(client).Unlock(ctx))
 		f.AdvanceTo(2 * time.Second)
 		require.NotEmpty(f, f.nodes[2].Value(redisKey))
@@ -52,7 +53,7 @@ func TestShutdownDuringAnAcquire(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
 		for _, link := range client.links {
-			link.Redis().AddHook(delayScript("acquire", 40*time.Millisecond))
+			link.Redis().AddHook(sim.DelayRequests(resp.Acquires, 40*time.Millisecond))
 		}
 		cancelled, cancel := context.WithCancel(ctx)
 		time.AfterFunc(time.Millisecond, cancel)
@@ -78,7 +79,7 @@ func TestWaitForReleasesOnANilLocker(t *testing.T) {
 func TestWaitForReleasesIsBoundedByItsContext(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
-		client.links[2].Redis().AddHook(delayScript("release", time.Second))
+		client.links[2].Redis().AddHook(sim.DelayRequests(resp.Releases, time.Second))
 		lock := f.mustAcquire(client)
 		f.AdvanceTo(time.Second)
 		require.NoError(f, lock.Unlock(ctx))
@@ -96,7 +97,7 @@ func TestWaitForReleasesIsBoundedByItsContext(t *testing.T) {
 func TestQuorumOutvotesAnUnconfirmedRelease(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A")
-		client.links[2].Redis().AddHook(delayScript("release", time.Second))
+		client.links[2].Redis().AddHook(sim.DelayRequests(resp.Releases, time.Second))
 		lock := f.mustAcquire(client)
 		f.AdvanceTo(time.Second)
 		client.links[0].LoseReply(resp.Releases, 1)

@@ -124,14 +124,7 @@ func TestRollbackFinishesBeforeNextAttempt(t *testing.T) {
 func TestRolledBackGrantDoesNotCount(t *testing.T) {
 	withNodes(t, 3, func(f *fixture) {
 		client := f.newClient("A", redlock.WithRenewEvery(4*time.Second))
-		hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-			err := next(ctx, cmd)
-			if isScript(cmd, "acquire") {
-				time.Sleep(8500 * time.Millisecond) // virtual time
-			}
-			return err
-		}
-		client.links[2].Redis().AddHook(sim.HookFunc(hook))
+		client.links[2].Redis().AddHook(sim.DelayReplies(resp.Acquires, 8500*time.Millisecond))
 		a, err := client.TryLock(ctx, "order:1", 9*time.Second)
 		require.NoError(f, err)
 		f.AdvanceTo(time.Second)

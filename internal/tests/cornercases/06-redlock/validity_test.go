@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -133,13 +132,10 @@ func TestDeadlineIsEnforcedDuringBlockedRenewal(t *testing.T) {
 		const none = -1
 		var responsive atomic.Int32 // the index of the only node that confirms in time
 		for i, link := range client.links {
-			link.Redis().AddHook(sim.HookFunc(
-				func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-					if isScript(cmd, "extend") && responsive.Load() != int32(i) {
-						defer time.Sleep(4 * time.Second) // virtual time
-					}
-					return next(ctx, cmd)
-				}))
+			isLate := func(args []string) bool {
+				return resp.Extends(args) && responsive.Load() != int32(i)
+			}
+			link.Redis().AddHook(sim.DelayReplies(isLate, 4*time.Second))
 		}
 		lock, err := client.TryLock(ctx, "order:1", time.Second)
 		require.NoError(f, err)

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/harness/resp"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
 )
@@ -89,7 +88,7 @@ func TestCounterNeverExpires(t *testing.T) {
 		clientB, b := f.newClient("B")
 		f.nodes[0].Set(counterKey, "2", noTTL) // forces a second round
 		const always = 1000
-		clientB.LoseRequest(resp.Named("settle"), always)
+		clientB.LoseRequest(settles, always)
 		clientB.Do(func() { _, err = b.TryLock(ctx, "order:1", ttl) })
 		require.Error(w, err)
 

@@ -1,9 +1,10 @@
+// Package failover_test tests the fencing tokens and the Guard of lock 07, in the simulator.
+// docs/quorum-fencing.md describes the protocol.
 package failover_test
 
 import (
 	"context"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -12,7 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	failover "example.com/redislock/07-failover-demo/production"
+	"example.com/redislock/internal/harness/resp"
 	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 var ctx = context.Background()
@@ -28,6 +31,8 @@ const noTTL = 0
 
 // longTimeout lets an attempt survive a pause between its two rounds.
 var longTimeout = failover.WithRequestTimeout(10 * time.Second)
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // fixture is five simulated Redis nodes.
 type fixture struct {
@@ -70,8 +75,8 @@ func startMiniredis(t *testing.T) *redis.Client {
 	return rdb
 }
 
-// isSettle reports whether cmd runs the script of the second round.
-func isSettle(cmd redis.Cmder) bool { return strings.Contains(cmd.String(), "-- settle:") }
+// settles matches the script of the second round.
+var settles = resp.Named("settle")
 
 // captureFirst returns a hook that stores the arguments of the first command.
 func captureFirst(args *[]any) sim.HookFunc {

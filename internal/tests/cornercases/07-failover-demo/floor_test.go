@@ -112,11 +112,7 @@ func TestAllNodesGetTheSameFloor(t *testing.T) {
 	first, second := startMiniredis(t), startMiniredis(t)
 	locker, err := failover.New([]redis.UniversalClient{first, second}, longTimeout)
 	require.NoError(t, err)
-	forbidSettle := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-		assert.False(t, isSettle(cmd))
-		return next(ctx, cmd)
-	}
-	first.AddHook(sim.HookFunc(forbidSettle))
+	first.AddHook(sim.OnRequest(settles, func() { assert.Fail(t, "there was a second round") }))
 	for range 20 {
 		require.NoError(t, locker.Do(ctx, "order:1", ttl, func(context.Context) error { return nil }))
 	}

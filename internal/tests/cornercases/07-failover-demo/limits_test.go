@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	failover "example.com/redislock/07-failover-demo/production"
-	"example.com/redislock/internal/harness/resp"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
 )
@@ -115,7 +114,7 @@ func TestOvertakenHolderHasStaleToken(t *testing.T) {
 		f.nodes[2].Set(counterKey, "4", noTTL)
 		f.nodes[3].Crash()
 		f.nodes[4].Crash()
-		clientA.PauseBefore(resp.Named("settle"))
+		clientA.PauseBefore(settles)
 		var lockA *failover.Lock
 		var err error
 		clientA.Do(func() { lockA, err = a.TryLock(ctx, "order:1", ttl) }) // on N1, N2 and N3

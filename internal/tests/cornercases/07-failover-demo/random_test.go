@@ -93,7 +93,7 @@ func runRandomSchedule(t *testing.T, ch locks.Chapter, seed uint64) (acquired, f
 			func(a actor, _ *sim.Node) {
 				a.client.LoseRequest(resp.Named("acquire", "settle", "release"), 1)
 			},
-			func(a actor, _ *sim.Node) { a.client.PauseBefore(resp.Named("settle")) },
+			func(a actor, _ *sim.Node) { a.client.PauseBefore(settles) },
 			func(a actor, _ *sim.Node) { a.client.PauseAfter(resp.Named("acquire")) },
 			func(_ actor, n *sim.Node) {
 				n.JumpClock(time.Duration(random.IntN(60)) * time.Second)

@@ -70,7 +70,7 @@ func overlapAtN3(w *sim.World) *overlap {
 	client, locker := s.newClient("A", longTimeout)
 	s.clientA = client
 	s.links[2].AddHook(captureFirst(&s.acquireArgs)) // A's connection to N3
-	client.PauseBefore(resp.Named("settle"))
+	client.PauseBefore(settles)
 	client.Do(func() {
 		var lock *failover.Lock
 		lock, s.errA = locker.TryLock(ctx, "order:1", ttl)
@@ -125,7 +125,7 @@ func TestSettleFailsAfterAnotherAcquisition(t *testing.T) {
 		clientA, a := f.newClient("A")
 		_, b := f.newClient("B")
 		f.nodes[0].Set(counterKey, "4", noTTL)
-		clientA.PauseBefore(resp.Named("settle"))
+		clientA.PauseBefore(settles)
 		var err error
 		clientA.Do(func() { _, err = a.TryLock(ctx, "order:1", ttl) })
 		for _, n := range f.nodes {
@@ -157,7 +157,7 @@ func TestSettleCountsOnlyGrantingNodes(t *testing.T) {
 		for i, rdb := range f.links[:3] {
 			hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 				time.Sleep(time.Millisecond) // virtual: N4 and N5 reply first
-				if isSettle(cmd) && i == 2 {
+				if settles(sim.Args(cmd)) && i == 2 {
 					cmd.SetErr(io.EOF)
 					return io.EOF
 				}
@@ -186,24 +186,13 @@ func TestSettleReachesLateGrantAfterCancel(t *testing.T) {
 	})
 }
 
-// hangAtSettle makes f.nodes[node] hang between the two rounds.
-func hangAtSettle(f *fixture, node int) {
-	hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-		if isSettle(cmd) {
-			f.nodes[node].Hang()
-		}
-		return next(ctx, cmd)
-	}
-	f.links[node].AddHook(sim.HookFunc(hook))
-}
-
 // Any granting node can confirm the token, even one that replied after the token was chosen.
 func TestLateGrantReplacesHungNode(t *testing.T) {
 	timeline.Show(t, func(w *sim.World) {
 		f := newFixture(w)
 		_, a := f.newClient("A")
 		f.nodes[0].Set(counterKey, "1", noTTL)
-		hangAtSettle(f, 2)
+		f.links[2].AddHook(sim.OnRequest(settles, f.nodes[2].Hang)) // between the two rounds
 		lock, err := a.TryLock(ctx, "order:1", ttl)
 		require.NoError(w, err)
 		require.NoError(w, lock.Unlock(ctx))
@@ -215,7 +204,7 @@ func TestLateGrantWithHigherCounterRaisesToken(t *testing.T) {
 		f := newFixture(w)
 		_, a := f.newClient("A")
 		f.nodes[0].Set(counterKey, "1", noTTL)
-		hangAtSettle(f, 2)
+		f.links[2].AddHook(sim.OnRequest(settles, f.nodes[2].Hang)) // between the two rounds
 		for i, n := range f.nodes[3:] {
 			n.Set(counterKey, "4", noTTL)
 			f.links[3+i].AddHook(sim.Delay(time.Millisecond))
@@ -261,10 +250,10 @@ func TestLateGrantsCounterIsIgnored(t *testing.T) {
 				n.Set(counterKey, "4", noTTL)
 			}
 			f.nodes[4].Crash()
-			f.links[0].AddHook(delayAcquires(650 * time.Millisecond))
+			f.links[0].AddHook(sim.DelayRequests(resp.Acquires, 650*time.Millisecond))
 			for _, link := range f.links[1:4] {
 				require.NoError(w, link.Ping(ctx).Err()) // A resend needs a connection to replace.
-				link.AddHook(delayAcquires(350 * time.Millisecond))
+				link.AddHook(sim.DelayRequests(resp.Acquires, 350*time.Millisecond))
 				link.AddHook(refuseFirstCommand())
 			}
 
@@ -277,15 +266,6 @@ func TestLateGrantsCounterIsIgnored(t *testing.T) {
 	}
 }
 
-func delayAcquires(d time.Duration) sim.HookFunc {
-	return func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-		if resp.Acquires(sim.Args(cmd)) {
-			time.Sleep(d)
-		}
-		return next(ctx, cmd)
-	}
-}
-
 // refuseFirstCommand replies as a demoted primary does, so the command is resent at once.
 func refuseFirstCommand() sim.HookFunc {
 	refused := false
@@ -294,11 +274,6 @@ func refuseFirstCommand() sim.HookFunc {
 			return next(ctx, cmd)
 		}
 		refused = true
-		return readOnlyReply{}
+		return sim.ErrorReply("READONLY You can't write against a replica.")
 	}
 }
-
-type readOnlyReply struct{}
-
-func (readOnlyReply) Error() string { return "READONLY You can't write against a replica." }
-func (readOnlyReply) RedisError()   {}

@@ -165,13 +165,7 @@ func (f *fixture) silence(m resp.Match, n int) {
 
 // onSend calls fn before A sends each matching request to its first node.
 func (f *fixture) onSend(matches resp.Match, fn func()) {
-	hook := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-		if matches(sim.Args(cmd)) {
-			fn()
-		}
-		return next(ctx, cmd)
-	}
-	f.rdbs[0].AddHook(sim.HookFunc(hook))
+	f.rdbs[0].AddHook(sim.OnRequest(matches, fn))
 }
 
 // executed returns the number of commands that the nodes have executed for a client.

@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/04-watchdog/fair"
-	watchdog "example.com/redislock/04-watchdog/production"
 )
 
 type unlocker interface{ Unlock(context.Context) error }
@@ -78,8 +77,7 @@ func unlockUnderLoad(ctx context.Context, lock unlocker) error {
 	err := lock.Unlock(ctx)
 	for errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		err = lock.Unlock(ctx)
-		if errors.Is(err, fair.ErrReleaseUnconfirmed) ||
-			errors.Is(err, watchdog.ErrReleaseUnconfirmed) {
+		if errors.Is(err, fair.ErrReleaseUnconfirmed) {
 			return nil // the send that timed out was executed
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/redistest"
 	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 const (
@@ -50,7 +51,7 @@ func testAllLocks(t *testing.T, admin *redis.Client, newClient func() redis.Univ
 			rdb := newClient()
 			t.Cleanup(func() { _ = rdb.Close() })
 			if keyPrefix != "" {
-				rdb.AddHook(prefixHook{t})
+				rdb.AddHook(prefixHook(t))
 			}
 			return fixture{rdb: rdb, admin: admin, keyPrefix: keyPrefix}
 		}
@@ -125,7 +126,7 @@ func TestRetryIsPrefixedOnce(t *testing.T) {
 			proxy.LoseReply(resp.Acquires, 1)
 			proxy.LoseRequest(resp.Releases, 1)
 			rdb := proxy.Client(t)
-			rdb.AddHook(prefixHook{t})
+			rdb.AddHook(prefixHook(t))
 			fixture{rdb: rdb, admin: server.Client(t), keyPrefix: prefix}.testLock(t, ch)
 			assert.Zero(t, proxy.PendingFaults(), "a fault did not fire")
 		})
@@ -134,33 +135,19 @@ func TestRetryIsPrefixedOnce(t *testing.T) {
 
 // prefixHook namespaces keys, as applications that share a Redis do. It relies on the argument
 // types that go-redis's own methods produce.
-type prefixHook struct{ t *testing.T }
-
-func (h prefixHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
-	return func(ctx context.Context, cmd redis.Cmder) error {
-		keys := h.keysOf(cmd)
+func prefixHook(t *testing.T) sim.HookFunc {
+	return func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+		if cmd.Name() != "eval" {
+			return next(ctx, cmd)
+		}
+		args := cmd.Args()
+		numKeys, ok := args[2].(int)
+		assert.True(t, ok, "numkeys is a %T, not an int", args[2])
+		keys := args[3 : 3+numKeys]
 		for i, key := range keys {
-			assert.IsType(h.t, "", key)
+			assert.IsType(t, "", key)
 			keys[i] = fmt.Sprint(prefix, key)
 		}
 		return next(ctx, cmd)
 	}
-}
-
-func (h prefixHook) keysOf(cmd redis.Cmder) []any {
-	args := cmd.Args()
-	switch cmd.Name() {
-	case "eval":
-		numKeys, ok := args[2].(int)
-		assert.True(h.t, ok, "numkeys is a %T, not an int", args[2])
-		return args[3 : 3+numKeys]
-	default:
-		return nil
-	}
-}
-
-func (prefixHook) DialHook(next redis.DialHook) redis.DialHook { return next }
-
-func (prefixHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return next
 }

@@ -1,3 +1,5 @@
+// Package fair_test tests the fair lock's queue and wake-ups under faults, in the simulator. The
+// tests on real servers are in internal/tests/realservers/fair.
 package fair_test
 
 import (
@@ -14,6 +16,7 @@ import (
 	"example.com/redislock/internal/harness/resp"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
+	"example.com/redislock/internal/harness/testenv"
 )
 
 var ctx = context.Background()
@@ -27,6 +30,8 @@ const (
 
 // always is a fault count that no retries exhaust.
 const always = 1000
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // client is a simulated process that competes for order:1.
 type client struct {

@@ -13,12 +13,6 @@ import (
 	"example.com/redislock/internal/harness/sim/timeline"
 )
 
-// clusterError is an error reply from Redis Cluster.
-type clusterError string
-
-func (e clusterError) Error() string { return string(e) }
-func (clusterError) RedisError()     {}
-
 // migrateSlot rejects the client's multi-key scripts between two instants, as a cluster does while
 // it moves their slot.
 func migrateSlot(w *sim.World, c *sim.Client, from, to time.Duration) {
@@ -27,7 +21,7 @@ func migrateSlot(w *sim.World, c *sim.Client, from, to time.Duration) {
 			migrating := from <= w.Now() && w.Now() < to
 			multiKey := cmd.Name() == "eval" && cmd.Args()[2] != 1 // EVAL script numkeys
 			if migrating && multiKey {
-				return clusterError("TRYAGAIN Multiple keys request during rehashing of slot")
+				return sim.ErrorReply("TRYAGAIN Multiple keys request during rehashing of slot")
 			}
 			return next(ctx, cmd)
 		}))

@@ -176,13 +176,10 @@ func TestOneSlowAttemptDoesNotCostThePosition(t *testing.T) {
 			order := simulate(t, func(w *sim.World, a, b, c, _ *client) {
 				b.timeout = 2500 * time.Millisecond
 				var slowed atomic.Bool
-				b.Redis().AddHook(sim.HookFunc(
-					func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
-						if cmd.Name() == "eval" && w.Now() >= slowFrom && !slowed.Swap(true) {
-							defer time.Sleep(900 * time.Millisecond)
-						}
-						return next(ctx, cmd)
-					}))
+				isSlow := func(args []string) bool {
+					return resp.Any(args) && w.Now() >= slowFrom && !slowed.Swap(true)
+				}
+				b.Redis().AddHook(sim.DelayReplies(isSlow, 900*time.Millisecond))
 				lockInOrder(w, a, b, c)
 				w.AdvanceTo(2 * time.Second)
 				a.release()
