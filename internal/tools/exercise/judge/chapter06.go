@@ -25,15 +25,14 @@ type Lock06 struct {
 func (s Lock06) requirements() []requirement {
 	l := lock{
 		acquireFunc: func(ctx context.Context, h *hold) (acquired bool, err error) {
-			nodes := universal(h.client.nodes...)
-			h.deadline, acquired, err = s.Acquire(ctx, nodes, h.key, h.token, h.ttl)
+			h.deadline, acquired, err = s.Acquire(ctx, h.client.nodes, h.key, h.token, h.ttl)
 			return acquired, err
 		},
 		releaseFunc: func(ctx context.Context, h *hold) (bool, error) {
-			return s.Release(ctx, universal(h.client.nodes...), h.key, h.token)
+			return s.Release(ctx, h.client.nodes, h.key, h.token)
 		},
 		renewFunc: func(ctx context.Context, h *hold) (bool, error) {
-			return s.Renew(ctx, universal(h.client.nodes...), h.key, h.token, h.ttl)
+			return s.Renew(ctx, h.client.nodes, h.key, h.token, h.ttl)
 		},
 	}
 	return slices.Concat(l.quorumRequirements(), []requirement{
@@ -79,7 +78,7 @@ func (tr *trial) connectNodes(count int, option func(*redis.Options)) []*sim.Nod
 	}
 	for _, c := range []*client{tr.a, tr.b} {
 		for _, node := range tr.world.Nodes() {
-			c.nodes = append(c.nodes, c.Connect(node, c.configure, option).(*redis.Client))
+			c.nodes = append(c.nodes, c.Connect(node, c.configure, option))
 		}
 	}
 	return tr.world.Nodes()
@@ -187,8 +186,8 @@ func (l lock) releasesNodeAtomically(tr *trial) {
 
 func (l lock) releasesNodeAtomicallyAfterError(tr *trial) {
 	tr.hideScripts = true
-	tr.a.nodes = []*redis.Client{tr.a.rdb}
-	tr.b.nodes = []*redis.Client{tr.b.rdb}
+	tr.a.nodes = []redis.UniversalClient{tr.a.rdb}
+	tr.b.nodes = []redis.UniversalClient{tr.b.rdb}
 	l.releasesAtomicallyAfterError(tr)
 }
 

@@ -27,21 +27,13 @@ type Lock07[Grant ~grant] struct {
 
 func (s Lock07[Grant]) requirements() []requirement {
 	l := lock{acquireFunc: func(ctx context.Context, h *hold) (bool, error) {
-		g, acquired, err := s.Acquire(ctx, universal(h.client.rdb), h.key, h.token, h.ttl)
+		nodes := []redis.UniversalClient{h.client.rdb}
+		g, acquired, err := s.Acquire(ctx, nodes, h.key, h.token, h.ttl)
 		h.fence = grant(g).Fence
 		h.deadline = grant(g).Deadline
 		return acquired, err
 	}}
-	data := storage{
-		readFunc: func(ctx context.Context, rdb *redis.Client, name string,
-			fence int64) (string, error) {
-			return s.Read(ctx, rdb, name, fence)
-		},
-		writeFunc: func(ctx context.Context, rdb *redis.Client, name, value string,
-			fence int64) (bool, error) {
-			return s.Write(ctx, rdb, name, value, fence)
-		},
-	}
+	data := storage{readFunc: s.Read, writeFunc: s.Write}
 	// An Acquire that checks its deadline fails after any long pause, which hides a wrong order.
 	// Eviction takes no time.
 	evictions := []requirement{

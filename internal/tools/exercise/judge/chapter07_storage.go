@@ -10,8 +10,8 @@ import (
 
 // storage is the half of chapter 07 that checks fencing tokens.
 type storage struct {
-	readFunc  func(context.Context, *redis.Client, string, int64) (string, error)
-	writeFunc func(context.Context, *redis.Client, string, string, int64) (bool, error)
+	readFunc  func(context.Context, redis.UniversalClient, string, int64) (string, error)
+	writeFunc func(context.Context, redis.UniversalClient, string, string, int64) (bool, error)
 }
 
 func (s storage) requirements() []requirement {

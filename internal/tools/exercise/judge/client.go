@@ -21,8 +21,8 @@ const maxRequests = 2000
 type client struct {
 	*sim.Client
 	rdb   *redis.Client
-	nodes []*redis.Client // for Redlock; see trial.useNodes
-	owner string          // for the reentrant lock
+	nodes []redis.UniversalClient // for Redlock; see trial.useNodes
+	owner string                  // for the reentrant lock
 
 	world      *sim.World
 	running    atomic.Pointer[call]
@@ -86,15 +86,6 @@ func (c *client) note(text string) {
 	c.world.Record(sim.Event{Kind: sim.Fault, Client: c.Name(), Text: text})
 }
 
-// universal converts nodes to the type that a quorum lock takes.
-func universal(nodes ...*redis.Client) []redis.UniversalClient {
-	var clients []redis.UniversalClient
-	for _, node := range nodes {
-		clients = append(clients, node)
-	}
-	return clients
-}
-
 func (c *client) flooded() bool { return c.requests.Load() > maxRequests }
 
 // clientConn observes a client's requests, and applies its faults and request limit.
@@ -138,7 +129,7 @@ func (c *client) newHold() *hold {
 }
 
 // set acquires the lock on one node without using the solution.
-func (tr *trial) set(rdb *redis.Client, h *hold) {
+func (tr *trial) set(rdb redis.UniversalClient, h *hold) {
 	err := rdb.Do(tr.ctx, "SET", h.key, h.token, "NX", "PX", h.ttl.Milliseconds()).Err()
 	if err != nil {
 		tr.fail("%s cannot acquire the lock, which should be free: %v", h.client.Name(), err)
