@@ -9,11 +9,7 @@ import (
 	"github.com/go-redsync/redsync/v4"
 	"github.com/redis/rueidis/rueidislock"
 
-	saferelease "example.com/redislock/03-safe-release/production"
-	watchdog "example.com/redislock/04-watchdog/production"
-	reentrant "example.com/redislock/05-reentrant/production"
-	redlock "example.com/redislock/06-redlock/production"
-	failover "example.com/redislock/07-failover-demo/production"
+	"example.com/redislock/internal/harness/locks"
 )
 
 // faultKey is the name of the lock in every fault case.
@@ -52,25 +48,11 @@ func (l lease) awaitLoss() bool {
 var subjects = slices.Concat(chapterSubjects, librarySubjects)
 
 var chapterSubjects = []subject{
-	{name: "03 production", open: func(env *faultEnv) acquireLeaseFunc {
-		return openChapter(saferelease.New(env.pools[0]))
-	}},
-	{name: "04 production", open: func(env *faultEnv) acquireLeaseFunc {
-		return openChapter(watchdog.New(env.pools[0]))
-	}},
-	{name: "05 production", open: func(env *faultEnv) acquireLeaseFunc {
-		return openChapter(reentrant.New(env.pools[0]))
-	}},
-	{name: "06 production", quorum: true, open: func(env *faultEnv) acquireLeaseFunc {
-		l, err := redlock.New(env.pools)
-		must(env.t, err)
-		return openChapter(l)
-	}},
-	{name: "07 production", quorum: true, open: func(env *faultEnv) acquireLeaseFunc {
-		l, err := failover.New(env.pools)
-		must(env.t, err)
-		return openChapter(l)
-	}},
+	chapterSubject(locks.Production03),
+	chapterSubject(locks.Production04),
+	chapterSubject(locks.Production05),
+	chapterSubject(locks.Production06),
+	chapterSubject(locks.Production07),
 }
 
 var librarySubjects = []subject{
@@ -79,13 +61,22 @@ var librarySubjects = []subject{
 	{name: "rueidislock", ownClient: true, open: openRueidis},
 }
 
-func openChapter[H handle](l locker[H]) acquireLeaseFunc {
+func chapterSubject(ch locks.Chapter) subject {
+	open := func(env *faultEnv) acquireLeaseFunc {
+		l, err := ch.Open(env.pools, locks.Options{})
+		must(env.t, err)
+		return openChapter(l)
+	}
+	return subject{name: ch.Number() + " production", quorum: ch.Nodes > 1, open: open}
+}
+
+func openChapter(l locks.Locker) acquireLeaseFunc {
 	return func(ctx context.Context, ttl time.Duration) (lease, error) {
 		held, err := l.Lock(ctx, faultKey, ttl)
 		if err != nil {
 			return lease{}, err
 		}
-		if renewed, ok := any(held).(interface{ Context() context.Context }); ok {
+		if renewed, ok := held.(locks.Lease); ok {
 			return lease{release: held.Unlock, lost: renewed.Context().Done()}, nil
 		}
 		return lease{release: held.Unlock}, nil

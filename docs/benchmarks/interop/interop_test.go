@@ -22,18 +22,13 @@ import (
 	"example.com/redislock/internal/harness/redistest"
 )
 
-var productionLocks = []locks.Chapter{
-	locks.Production03, locks.Production04, locks.Fair,
-	locks.Production05, locks.Production06, locks.Production07,
-}
-
 // smallLocks have a TryLock. Chapter 05's cannot share a key, because its key is a hash.
 var smallLocks = []locks.Chapter{
 	locks.Small04, locks.Small06, locks.Small07,
 }
 
 func TestEmptyPrefixExcludesOtherLibraries(t *testing.T) {
-	forEachPair(t, productionLocks, "", testExclusion)
+	forEachPair(t, locks.Production, "", testExclusion)
 }
 
 // This test removes the prefix from each lock.go, as a reader would in their copy, and runs itself
@@ -96,7 +91,7 @@ func testExclusion(t *testing.T, p pair) {
 }
 
 func TestDifferentPrefixAllowsTwoHolders(t *testing.T) {
-	forEachPair(t, slices.Concat(productionLocks, smallLocks), "lock:", func(t *testing.T, p pair) {
+	forEachPair(t, slices.Concat(locks.Production, smallLocks), "lock:", func(t *testing.T, p pair) {
 		unlockTheirs, err := p.theirs(t.Context())
 		require.NoError(t, err)
 		unlockOurs, err := p.ours(t.Context())
