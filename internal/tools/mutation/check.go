@@ -50,8 +50,7 @@ func (m Mutation) check(r *repo.Repo, ch repo.Chapter) error {
 		return err
 	}
 	// Only the listed tests run. A mutated lock can race, so the others' results vary.
-	selection := append(testPackages(ch, m), gotest.RunFlag(m.Fails...))
-	result, err := testWith(r, m.overlay(mutant), selection)
+	result, err := testWith(r, m.overlay(mutant), selectTests(r, ch, m, m.Fails))
 	if err != nil {
 		return err
 	}
@@ -77,7 +76,7 @@ func Show(r *repo.Repo, ch repo.Chapter, n int, out io.Writer, pen term.Pen) err
 	fmt.Fprintln(out, pen.Bold(m.Decl+" in "+m.Dir+"/"+mutant.File))
 	textdiff.Print(out, mutant.Diff, pen)
 
-	result, err := testWith(r, m.overlay(mutant), oneTest(r, ch, m))
+	result, err := testWith(r, m.overlay(mutant), selectTests(r, ch, m, m.Fails[:1]))
 	if err != nil {
 		return err
 	}

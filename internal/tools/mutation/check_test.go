@@ -109,11 +109,12 @@ func TestOnlyTheNeededTestsAreCompiled(t *testing.T) {
 		"01-one/production/lock_test.go":     "package one_test\nfunc TestUnlock() {}\n",
 		"01-one/production/contract_test.go": "package one_test\nfunc TestContract() {}\n",
 	})
-	compiled := func(test string) []string {
-		args := oneTest(r, r.Chapters[0], Mutation{Dir: "01-one/production", Fails: []string{test}})
+	compiled := func(tests ...string) []string {
+		args := selectTests(r, r.Chapters[0], Mutation{Dir: "01-one/production"}, tests)
 		return args[:len(args)-1] // without -run
 	}
 	assert.Equal(t, []string{"./01-one/production/lock_test.go"}, compiled("TestUnlock"))
 	assert.Equal(t, []string{"./01-one/production"}, compiled("TestContract/R4"))
-	assert.Equal(t, []string{"./01-one/production", "./01-one"}, compiled("TestLateDel"))
+	assert.Equal(t, []string{"./01-one/production"}, compiled("TestContract/R4", "TestUnlock"))
+	assert.Equal(t, []string{"./01-one/production", "./01-one"}, compiled("TestUnlock", "TestDel"))
 }

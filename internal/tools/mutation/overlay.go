@@ -33,8 +33,11 @@ func testWith(r *repo.Repo, changed gosource.Files, selection []string) (gotest.
 	}
 
 	// -short skips the comparison with recorded timelines, which fails for harmless changes too.
+	// Each mutation recompiles most of the module, which takes half as long unoptimized.
+	args := []string{
+		"-overlay", overlay, "-vet=off", "-short", "-timeout=3m", "-gcflags=./...=-N -l -dwarf=false",
+	}
 	erase := term.Progress("compiling and running the tests ...")
-	args := []string{"-overlay", overlay, "-vet=off", "-short", "-timeout=3m"}
 	result, err := gotest.Run(r, repo.CleanEnv(), append(args, selection...)...)
 	erase()
 	if err != nil {
@@ -62,22 +65,23 @@ func testPackages(ch repo.Chapter, mutations ...Mutation) []string {
 	return packages
 }
 
-// oneTest selects a mutation's first test. Compiling is the slow part, so it selects no more code
-// than that needs.
-func oneTest(r *repo.Repo, ch repo.Chapter, m Mutation) []string {
-	lockPackage, test := "./"+ch.CodeDir, m.Fails[0]
-	run := gotest.RunFlag(test)
+// selectTests returns the arguments that run some of a mutation's tests. Compiling is the slow part,
+// so it selects no more code than they need.
+func selectTests(r *repo.Repo, ch repo.Chapter, m Mutation, tests []string) []string {
+	lockPackage, run := "./"+ch.CodeDir, gotest.RunFlag(tests...)
 	files, _ := gosource.ReadTests(r.Path(ch.CodeDir)) // go test reports the error
-	topLevel, _, _ := strings.Cut(test, "/")
-	decl, err := files.Find(topLevel)
-	switch {
-	case err != nil:
-		return append(testPackages(ch, m), run)
-	case decl.File == standaloneTests:
-		return []string{lockPackage + "/" + standaloneTests, run}
-	default:
-		return []string{lockPackage, run}
+	target := lockPackage + "/" + standaloneTests
+	for _, test := range tests {
+		topLevel, _, _ := strings.Cut(test, "/")
+		decl, err := files.Find(topLevel)
+		if err != nil {
+			return append(testPackages(ch, m), run)
+		}
+		if decl.File != standaloneTests {
+			target = lockPackage
+		}
 	}
+	return []string{target, run}
 }
 
 // standaloneTests compiles without the package's other tests, because people copy it.
