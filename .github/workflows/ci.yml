@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: [lint, test, pages breaks, changes, race, crossvet, long, lift, benchmarks goredis]
+        parts: [lint, test, pages breaks, changes, race racerest, crossvet, long, lift, benchmarks goredis]
     env:
       REDISLOCK_REQUIRE_HISTORY: 1
     steps:
