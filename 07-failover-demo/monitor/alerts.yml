@@ -1,5 +1,5 @@
-# Prometheus alerting rules. Under "Alerts", README.md links each alert to its runbook, and says
-# how to point runbook_url at your copy of that page.
+# Prometheus alerting rules. Under "Alerts", README.md says how to point runbook_url at your copy
+# of the runbook.
 #
 # To test: promtool check rules alerts.yml && promtool test rules alerts_test.yml
 groups:
@@ -16,7 +16,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Only {{ $value | humanizePercentage }} of attempts to acquire "{{ $labels.lock_name }}" succeed.'
-          runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislocksuccessratelow
+          runbook_url: https://example.com/redislock/docs/incidents.md#redislocksuccessratelow
 
       - alert: RedisLockLost
         expr: sum by (lock_name, cause) (increase(redislock_leases_lost_total[10m])) > 0
@@ -27,7 +27,7 @@ groups:
           description: >-
             Instances:{{ range printf "sum by (instance, pod) (increase(redislock_leases_lost_total{lock_name=%q}[10m])) > 0"
             $labels.lock_name | query | sortByLabel "instance" }} {{ .Labels.instance }}{{ with .Labels.pod }} ({{ . }}){{ end }}{{ end }}
-          runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislocklost
+          runbook_url: https://example.com/redislock/docs/incidents.md#redislocklost
 
       - alert: RedisLockReleaseUnconfirmed
         expr: sum by (lock_name) (increase(redislock_unlocks_total{outcome="unconfirmed"}[10m])) > 0
@@ -35,7 +35,7 @@ groups:
           severity: warning
         annotations:
           summary: 'A holder of "{{ $labels.lock_name }}" may have lost its lease before it released.'
-          runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislockreleaseunconfirmed
+          runbook_url: https://example.com/redislock/docs/incidents.md#redislockreleaseunconfirmed
 
       - alert: RedisLockHeldTooLong
         expr: sum by (lock_name) (redislock_held_too_long) > 0
@@ -47,7 +47,7 @@ groups:
           description: >-
             Instances:{{ range printf "sum by (instance, pod) (redislock_held_too_long{lock_name=%q}) > 0"
             $labels.lock_name | query | sortByLabel "instance" }} {{ .Labels.instance }}{{ with .Labels.pod }} ({{ . }}){{ end }}{{ end }}
-          runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislockheldtoolong
+          runbook_url: https://example.com/redislock/docs/incidents.md#redislockheldtoolong
 
       # Redlock hides a failing minority from every other metric. Only acquire and extend are rated,
       # each separately: a server that rejects writes may still serve cleanup commands, and a hung
@@ -64,7 +64,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $value | humanizePercentage }} of acquire or renewal commands to {{ $labels.redis_node }} fail.'
-          runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislocknodefailing
+          runbook_url: https://example.com/redislock/docs/incidents.md#redislocknodefailing
 
       # The timestamp filter ignores a process that has stopped auditing but still exports its last
       # result. If you audit less often than every 15 minutes, raise the 900 here and in the next
@@ -77,8 +77,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: '{{ $value }} locks on {{ $labels.redis_node }} never expire.'
-          runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislockkeywithoutttl
+          summary: 'Locks on {{ $labels.redis_node }} that never expire: {{ $value }}.'
+          runbook_url: https://example.com/redislock/docs/incidents.md#redislockkeywithoutttl
 
       - alert: RedisLockEvictingPolicy
         expr: |
@@ -88,7 +88,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $labels.redis_node }} may evict locks when its memory is full.'
-          runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislockevictingpolicy
+          runbook_url: https://example.com/redislock/docs/incidents.md#redislockevictingpolicy
 
       # An incomplete audit may miss a lock without a TTL, or a server that evicts.
       - alert: RedisLockAuditIncomplete
@@ -99,7 +99,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The audit of {{ $labels.redis_node }} could not see every lock key or eviction policy.'
-          runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislockauditincomplete
+          runbook_url: https://example.com/redislock/docs/incidents.md#redislockauditincomplete
 
       # The three rules above are silent without audits. The one-day lookback keeps this alert
       # firing after the auditing process has died and its series have disappeared.
@@ -112,4 +112,4 @@ groups:
           severity: warning
         annotations:
           summary: 'No audit of {{ or $labels.redis_node "any node" }} has succeeded in 15 minutes.'
-          runbook_url: https://example.com/redislock/07-failover-demo/monitor/README.md#redislockauditstale
+          runbook_url: https://example.com/redislock/docs/incidents.md#redislockauditstale

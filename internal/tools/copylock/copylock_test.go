@@ -47,7 +47,7 @@ func newFixture(t *testing.T) *fixture {
 		monitorDir + "/hook_test.go": "package monitor\n",
 		monitorDir + "/audit/main.go": "package main\n\n" +
 			"import \"example.com/redislock/07-failover-demo/monitor\"\n",
-		monitorDir + "/alerts.yml": "url: https://example.com/redislock/" + monitorDir + "/README.md\n",
+		monitorDir + "/alerts.yml": "url: https://example.com/redislock/docs/incidents.md\n",
 		monitorDir + "/README.md": "[a](../README.md) [b](alerts.yml) [c](hook_test.go) " +
 			"[d](../../docs/incidents.md#x)\n<!-- not run -->\ngo run ./" + monitorDir + "/audit\n",
 		"docs/incidents.md": "[a](../" + monitorDir + "/README.md#x) " +
@@ -152,11 +152,12 @@ func TestMonitorRefersToItsNewLocation(t *testing.T) {
 	f.mustLift(Options{With: "monitor"})
 	for name, want := range map[string]string{
 		"audit/main.go": `import "example.com/shop/internal/lock/monitor"`,
-		"alerts.yml":    "https://example.com/redislock/internal/lock/monitor/README.md",
-		"README.md": "a [b](alerts.yml) c [d](incidents.md#x)\n" +
+		"alerts.yml":    "https://example.com/redislock/internal/lock/monitor/incidents.md",
+		"README.md": "a (`07-failover-demo/README.md`) [b](alerts.yml) " +
+			"c (`07-failover-demo/monitor/hook_test.go`) [d](incidents.md#x)\n" +
 			"go run ./internal/lock/monitor/audit\n\nCopied from",
 		"incidents.md":   "[a](README.md#x) [b](#y) [c](https://redis.io)\n",
-		"redis-setup.md": "[a](production.md#x) b\n",
+		"redis-setup.md": "[a](production.md#x) b (`docs/choosing.md`)\n",
 		"production.md":  "[a](migrating.md)\n",
 		"migrating.md":   "[a](redis-setup.md)\n",
 	} {

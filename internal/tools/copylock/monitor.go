@@ -15,9 +15,11 @@ import (
 // WITH=monitor copies this directory without its tests, and runbookPages.
 const monitorDir = "07-failover-demo/monitor"
 
+const runbook = "docs/incidents.md"
+
 // runbookPages are the runbook, and the pages with the procedures and settings that it refers to.
 var runbookPages = []string{
-	"docs/incidents.md", "docs/redis-setup.md", "docs/production.md", "docs/migrating.md",
+	runbook, "docs/redis-setup.md", "docs/production.md", "docs/migrating.md",
 }
 
 var (
@@ -44,7 +46,7 @@ func (b *bundle) addMonitor(r *repo.Repo, dest destination) error {
 	newDir := path.Join(dest.relative, "monitor")
 	relocate := strings.NewReplacer(
 		`"`+repo.ModulePath+"/"+monitorDir, `"`+dest.importPath()+"/monitor", // imports
-		repo.ModulePath+"/"+monitorDir, repo.ModulePath+"/"+newDir, // runbook URLs
+		repo.ModulePath+"/"+runbook, repo.ModulePath+"/"+newDir+"/incidents.md", // runbook URLs
 		"go run ./"+monitorDir, "go run ./"+newDir,
 	)
 	for _, name := range names {
@@ -63,7 +65,8 @@ func (b *bundle) addMonitor(r *repo.Repo, dest destination) error {
 			text = "// " + from + "\n\n" + text
 		case ".md":
 			text = markerLine.ReplaceAllString(text, "")
-			text = relink(text, path.Dir(name)) + "\n" + from + "\n"
+			text = relink(text, path.Dir(name)) + "\n" + from +
+				" Paths in parentheses are in that repository.\n"
 		}
 		b.files["monitor/"+newName] = text
 	}
@@ -81,14 +84,14 @@ func nameInMonitor(name string) (string, bool) {
 }
 
 // relink points the links of a page from dir at the copies. A link to a file that is not copied
-// becomes plain text.
+// becomes its text, followed by the file's path in the repository.
 func relink(page, dir string) string {
 	return relativeLink.ReplaceAllStringFunc(page, func(link string) string {
 		match := relativeLink.FindStringSubmatch(link)
-		text, target, anchor := match[1], match[2], match[3]
-		if name, copied := nameInMonitor(path.Join(dir, target)); copied {
+		text, target, anchor := match[1], path.Join(dir, match[2]), match[3]
+		if name, copied := nameInMonitor(target); copied {
 			return "[" + text + "](" + name + anchor + ")"
 		}
-		return text
+		return text + " (`" + target + "`)"
 	})
 }

@@ -38,8 +38,9 @@ func (b *bundle) addSmokeTest(r *repo.Repo, dest destination, constructor gosour
     go test -v -run 'TestLock$' ./%s
 
 %s shows how to connect with a password or TLS, and which client
-options suit a lock. Read %s/README.md before you deploy.
-`, addr, dest.relative, smokeFile, b.sourceDir)
+options suit a lock. Before you deploy, go through the checklist in the
+locks' repository, at the end of docs/production.md.
+`, addr, dest.relative, smokeFile)
 
 	hasWatchdog := strings.Contains(b.files["lock.go"], "func (lock *Lock) Extend(")
 	var text strings.Builder
