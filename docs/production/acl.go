@@ -22,8 +22,8 @@ const FencingRules = "~fence:* +incr"
 // GuardRules are for chapter 07's storage and Guard. They need no other rules.
 const GuardRules = "~guard:* +eval +hget +hset"
 
-// AuditRules are for the monitor's Watch and audit. They need no LockRules. SCAN ignores key
-// patterns, so this user can list the names of all keys.
+// AuditRules are for the monitor's Watch and audit. A user that only audits needs no LockRules.
+// SCAN ignores key patterns, so this user can list the names of all keys.
 const AuditRules = "~lock:* +scan +type +pttl +getrange +info +cluster|nodes"
 
 // SentinelRules are for SentinelUsername, a separate user that is defined on each Sentinel.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -138,11 +139,32 @@ func forEachLockFrom(t *testing.T, first locks.Chapter, test func(*service)) {
 	}
 }
 
-// runbookSearch returns the pattern of the first search in the runbook.
-func runbookSearch(t *testing.T) *regexp.Regexp {
+func TestRunbookDeletesOnlyAKeyWithoutATTL(t *testing.T) {
+	script, _, _ := strings.Cut(runbookAfter(t, `redis-cli EVAL "`), `"`)
+	server := miniredis.RunT(t)
+	rdb := redis.NewClient(&redis.Options{Addr: server.Addr()})
+	defer rdb.Close()
+	require.NoError(t, rdb.Set(t.Context(), "stuck", "token", 0).Err())
+	require.NoError(t, rdb.Set(t.Context(), "held", "token", time.Minute).Err())
+
+	for _, key := range []string{"stuck", "held", "missing"} {
+		require.NoError(t, rdb.Eval(t.Context(), script, []string{key}).Err())
+	}
+	assert.Equal(t, []string{"held"}, server.Keys())
+}
+
+// runbookAfter returns the text that follows the first occurrence of start in the runbook.
+func runbookAfter(t *testing.T, start string) string {
 	page, err := os.ReadFile("../../../docs/incidents.md")
 	require.NoError(t, err)
-	_, args, _ := strings.Cut(string(page), "| grep ")
+	_, rest, found := strings.Cut(string(page), start)
+	require.True(t, found, "the runbook has no %s", start)
+	return rest
+}
+
+// runbookSearch returns the pattern of the first search in the runbook.
+func runbookSearch(t *testing.T) *regexp.Regexp {
+	args := runbookAfter(t, "| grep ")
 	pattern := regexp.MustCompile(`^-E '([^']+)'`).FindStringSubmatch(args)
 	require.NotNil(t, pattern, "the runbook's first search must be grep -E 'PATTERN'")
 	return regexp.MustCompilePOSIX(pattern[1])
