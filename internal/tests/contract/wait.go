@@ -12,12 +12,13 @@ import (
 
 	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/lockcore"
 )
 
 // The default backoff of every production lock.
-const (
-	minBackoff = 10 * time.Millisecond
-	maxBackoff = 500 * time.Millisecond
+var (
+	minBackoff = lockcore.DefaultOptions().MinBackoff
+	maxBackoff = lockcore.DefaultOptions().MaxBackoff
 )
 
 // waitCases cover Lock while another client holds the lock.

@@ -7,6 +7,7 @@ import (
 
 	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/testenv"
+	"example.com/redislock/internal/lockcore"
 	"example.com/redislock/internal/tests/contract"
 )
 
@@ -16,8 +17,7 @@ func TestMain(m *testing.M) { testenv.Main(m) }
 // behaves the same against redis-server.
 func TestContractOnRealRedis(t *testing.T) {
 	// A rollback notices its closed client only after its backoff, which can outlast goleak's wait.
-	const maxBackoff = 500 * time.Millisecond
-	t.Cleanup(func() { time.Sleep(maxBackoff) })
+	t.Cleanup(func() { time.Sleep(lockcore.DefaultOptions().MaxBackoff) })
 
 	for _, ch := range locks.Production {
 		t.Run(path.Base(ch.Dir), func(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"example.com/redislock/internal/lockcore"
 )
 
 const (
@@ -17,13 +19,15 @@ const (
 	entriesKey = "places:{lock:order:1}"
 	ttl        = 30 * time.Second
 
-	// With default options, a waiter retries within maxBackoff, which renews its queue entry.
-	maxBackoff = 500 * time.Millisecond
-	entryTTL   = 3 * time.Second
-
 	slack        = 2 * time.Second // for a busy machine
 	waitTimeout  = 30 * time.Second
 	pollInterval = 5 * time.Millisecond
+)
+
+// With default options, a waiter retries within maxBackoff, which renews its queue entry.
+var (
+	maxBackoff = lockcore.DefaultOptions().MaxBackoff
+	entryTTL   = 6 * maxBackoff
 )
 
 var ctx = context.Background()

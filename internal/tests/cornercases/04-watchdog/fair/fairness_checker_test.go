@@ -10,13 +10,14 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/lockcore"
 )
 
-const (
+var (
 	// entryTTL is how long a queue entry outlives its last poll, with the default backoff.
-	entryTTL = 3 * time.Second
+	entryTTL = 6 * lockcore.DefaultOptions().MaxBackoff
 	// maxIdle is how long the lock may be free while a client waits: one poll, plus a retry.
-	maxIdle = 600 * time.Millisecond
+	maxIdle = lockcore.DefaultOptions().MaxBackoff + 100*time.Millisecond
 	// exitLead is how long before its deadline a waiter leaves the queue, without any latency.
 	exitLead = 5 * time.Millisecond
 )
