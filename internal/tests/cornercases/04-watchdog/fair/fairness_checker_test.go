@@ -14,10 +14,11 @@ import (
 )
 
 var (
+	maxBackoff = lockcore.DefaultOptions().MaxBackoff
 	// entryTTL is how long a queue entry outlives its last poll, with the default backoff.
-	entryTTL = 6 * lockcore.DefaultOptions().MaxBackoff
+	entryTTL = 6 * maxBackoff
 	// maxIdle is how long the lock may be free while a client waits: one poll, plus a retry.
-	maxIdle = lockcore.DefaultOptions().MaxBackoff + 100*time.Millisecond
+	maxIdle = maxBackoff + 100*time.Millisecond
 	// exitLead is how long before its deadline a waiter leaves the queue, without any latency.
 	exitLead = 5 * time.Millisecond
 )

@@ -17,7 +17,7 @@ func TestPollingCoversLostWakeup(t *testing.T) {
 		w.AdvanceTo(5 * time.Second)
 		b.LoseMessages(1)
 		a.release()
-		w.AdvanceTo(5501 * time.Millisecond)
+		w.AdvanceTo(5*time.Second + maxBackoff + time.Millisecond)
 		require.NotNil(w, b.lock)
 		w.AdvanceTo(8 * time.Second)
 		b.release()

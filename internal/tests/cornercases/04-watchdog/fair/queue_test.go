@@ -46,13 +46,13 @@ func TestCrashedWaitersAreSkipped(t *testing.T) {
 		c.Crash()
 		w.AdvanceTo(6 * time.Second)
 		a.release()
-		w.AdvanceTo(8*time.Second + 510*time.Millisecond)
+		w.AdvanceTo(5*time.Second + entryTTL + maxBackoff + 10*time.Millisecond)
 	})
 	require.Len(t, order, 2)
 	require.Regexp(t, `^D [78]`, order[1])
 }
 
-// B and C are paused while waiting. Together they delay D by at most 3.5 seconds.
+// B and C are paused while waiting. Together they delay D by at most one entry and one poll.
 func TestPausedWaitersAreSkipped(t *testing.T) {
 	simulate(t, func(w *sim.World, a, b, c, d *client) {
 		lockInOrder(w, a, b, c, d)
@@ -61,7 +61,7 @@ func TestPausedWaitersAreSkipped(t *testing.T) {
 		c.Freeze()
 		w.AdvanceTo(5*time.Second + time.Millisecond)
 		a.release()
-		w.AdvanceTo(8*time.Second + 510*time.Millisecond)
+		w.AdvanceTo(5*time.Second + entryTTL + maxBackoff + 10*time.Millisecond)
 		require.NotNil(w, d.lock)
 	})
 }
@@ -87,12 +87,12 @@ func TestTryLockPassesTheLastExpiredEntry(t *testing.T) {
 		lockInOrder(w, a, b)
 		b.Freeze()
 		waitCtx, cancel := context.WithCancel(ctx)
-		time.AfterFunc(2500*time.Millisecond, cancel)
+		time.AfterFunc(entryTTL-maxBackoff, cancel)
 		_, err := c.locker.Lock(waitCtx, "order:1", ttl)
 		require.ErrorIs(w, err, context.Canceled)
-		w.AdvanceTo(4 * time.Second)
+		w.AdvanceTo(entryTTL + 2*maxBackoff)
 		a.release()
-		w.AdvanceTo(4100 * time.Millisecond)
+		w.AdvanceTo(entryTTL + 2*maxBackoff + 100*time.Millisecond)
 		require.EqualValues(w, 1, d.Redis().ZCard(ctx, queueKey).Val(), "B's entry remains")
 		lock, err := d.locker.TryLock(ctx, "order:1", ttl)
 		require.NoError(w, err)
