@@ -20,8 +20,8 @@ import (
 // An outage is one kind of failure, and the most that a call may cost while it lasts.
 //
 // The limits are means over meteredCalls calls that start within a second on one Locker, and
-// include the retries in the background. Each is a little above what the locks send, so that a
-// change that sends more fails.
+// include the retries in the background. Each is about a tenth above what the locks send, so that
+// a change that sends more fails, and jitter does not.
 type outage struct {
 	name  string
 	start func(t *fixture, m *meter)
@@ -34,7 +34,7 @@ type outage struct {
 	conns int // the connections that go-redis opens, or tries to
 }
 
-// byLock holds a limit for each kind of lock. Locks 04 and 05 share one, and so do 06 and 07.
+// byLock holds a limit for each kind of lock. Locks 04 and 05 use watchdog; 06 and 07 use quorum.
 type byLock struct{ lock03, watchdog, fair, quorum int }
 
 // onePerCommand is the value of outage.conns if each failure closes its connection.

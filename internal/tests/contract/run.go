@@ -16,6 +16,9 @@ import (
 // maxPrintedFailures keeps an assertion that fails in a loop from burying the timeline.
 const maxPrintedFailures = 3
 
+// maxPrintedEvents keeps the timeline of a load case from burying its failures.
+const maxPrintedEvents = 1000
+
 // Only tests import this package, and none of them needs the log.
 func init() { sim.SilenceRedisLog() }
 
@@ -128,7 +131,8 @@ func (r result) report(t *testing.T) {
 	for _, failure := range r.failures[:min(len(r.failures), maxPrintedFailures)] {
 		t.Error(failure)
 	}
-	if r.failed() || story.AllTimelines() {
+	readable := r.history == nil || len(r.history.Events) <= maxPrintedEvents
+	if r.failed() && readable || story.AllTimelines() {
 		timeline.PrintReport(t, r.description, r.history, "")
 	}
 }
