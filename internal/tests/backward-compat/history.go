@@ -10,17 +10,13 @@ import (
 	"os/exec"
 )
 
-// releases has one commit for each format of the data in Redis, followed by the latest release.
+// releases has one commit for each format of the data in Redis. The last is the latest release.
 var releases = []string{
 	"9324c4e", // the keys of locks 01 to 07, and the Guard's
 	"e31c5a0", // holder names, and a fair queue whose release reserves the key for a waiter
 	"c1459f7", // a fair queue whose release only wakes a waiter, and each lock.go's keys
-	"23bf499",
+	"4683477", // large fences, and the Guard's numbered writes
 }
-
-// aliasFile is the file in a released chapter that forwards to another package. It is left out,
-// because it stores nothing and no page teaches its names.
-const aliasFile = "old_names.go"
 
 // historyRequired reports whether missing history is a failure instead of a reason to skip.
 func historyRequired() bool { return os.Getenv("REDISLOCK_REQUIRE_HISTORY") == "1" }

@@ -23,7 +23,7 @@ func TestMixedVersions(t *testing.T) {
 	t.Log("REDISLOCK_REQUIRE_REDIS=" + os.Getenv("REDISLOCK_REQUIRE_REDIS"))
 
 	cmd := exec.Command("go", "test", "-vet=off", "-count=1",
-		"-gcflags=example.com/released/...=-N -l -dwarf=false", // compiles faster
+		"-gcflags=example.com/redislock/released/...=-N -l -dwarf=false", // compiles faster
 		"-v="+strconv.FormatBool(testing.Verbose()),
 		"-race="+strconv.FormatBool(sim.RaceDetector),
 		"-shuffle="+flag.Lookup("test.shuffle").Value.String())

@@ -82,8 +82,8 @@ func currentPackages(t *testing.T, root string) types.Importer {
 func loadDeclarations(t *testing.T, tree fs.FS, dir string, imports types.Importer) *types.Package {
 	fset := token.NewFileSet()
 	var files []*ast.File
-	for name, text := range withCurrentImports(readFiles(t, tree, dir+"/*.go")) {
-		if strings.HasSuffix(name, "_test.go") || path.Base(name) == aliasFile {
+	for name, text := range withImportsFrom(repo.ModulePath, readFiles(t, tree, dir+"/*.go")) {
+		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
 		file, err := parser.ParseFile(fset, name, text, 0)

@@ -11,9 +11,12 @@ import (
 	"example.com/redislock/internal/tools/repo"
 )
 
+// releasedPath is below the repository's module path, so that gotest.QuickBuild applies to it.
+const releasedPath = repo.ModulePath + "/released"
+
 // newWorkspace writes a go.work into tempDir, and returns an environment in which the go command
-// uses it. It joins the repository at root with a module that has the chapters of each release,
-// under import paths such as example.com/released/9324c4e/03-safe-release.
+// uses it. It joins the repository at root with a module that has the code of each release, under
+// import paths such as example.com/redislock/released/9324c4e/03-safe-release.
 func newWorkspace(root, tempDir string) (env []string, err error) {
 	root, err = filepath.EvalSymlinks(root) // as the go command does
 	if err != nil {
@@ -41,7 +44,7 @@ func releasedModule(root, goLine string) (string, error) {
 		return "", err
 	}
 	cache := strings.TrimSpace(string(out))
-	inputs := sha256.Sum256(fmt.Append(nil, releases, goLine, repo.ModulePath))
+	inputs := sha256.Sum256(fmt.Append(nil, releases, goLine, releasedPath))
 	dir := filepath.Join(cache, fmt.Sprintf("redislock-releases-%x", inputs[:4]))
 	if exists(dir) {
 		if exists(filepath.Join(dir, "go.mod")) {
@@ -69,29 +72,35 @@ func releasedModule(root, goLine string) (string, error) {
 
 func writeReleases(root, dir, goLine string) error {
 	for _, commit := range releases {
-		chapters, err := archive(root, commit, "0*", ":!*/"+aliasFile)
-		if err != nil {
+		if err := writeRelease(root, filepath.Join(dir, commit), commit); err != nil {
 			return err
 		}
-		if err := os.CopyFS(filepath.Join(dir, commit), chapters); err != nil {
-			return err
-		}
+	}
+	return gosource.Files{"go.mod": "module " + releasedPath + "\n" + goLine}.Write(dir)
+}
+
+// writeRelease writes a commit's code into dir. Its locks import its own core, not the current one.
+func writeRelease(root, dir, commit string) error {
+	// An old_names.go only forwards to another package, so it stores nothing.
+	tree, err := archive(root, commit, "*.go", ":!*_test.go", ":!*/old_names.go")
+	if err != nil {
+		return err
+	}
+	if err := os.CopyFS(dir, tree); err != nil {
+		return err
 	}
 	code, err := gosource.ReadTree(dir, ".go")
 	if err != nil {
 		return err
 	}
-	module := withCurrentImports(code)
-	module["go.mod"] = "module example.com/released\n" + goLine
-	return module.Write(dir)
+	return withImportsFrom(releasedPath+"/"+commit, code).Write(dir)
 }
 
-// withCurrentImports makes released code import this repository by its present module path.
-func withCurrentImports(code gosource.Files) gosource.Files {
-	const original, current = `"` + repo.OriginalModulePath + "/", `"` + repo.ModulePath + "/"
+// withImportsFrom makes released code import this repository's packages from another path.
+func withImportsFrom(importPath string, code gosource.Files) gosource.Files {
 	updated := gosource.Files{}
 	for name, text := range code {
-		updated[name] = strings.ReplaceAll(text, original, current)
+		updated[name] = strings.ReplaceAll(text, `"`+repo.OriginalModulePath+"/", `"`+importPath+"/")
 	}
 	return updated
 }

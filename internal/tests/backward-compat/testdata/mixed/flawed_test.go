@@ -10,10 +10,10 @@ import (
 	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
-	v1ch01 "example.com/released/9324c4e/01-naive-setnx"
-	v1ch02 "example.com/released/9324c4e/02-set-nx-px"
-	v2ch01 "example.com/released/e31c5a0/01-naive-setnx"
-	v2ch02 "example.com/released/e31c5a0/02-set-nx-px"
+	v1ch01 "example.com/redislock/released/9324c4e/01-naive-setnx"
+	v1ch02 "example.com/redislock/released/9324c4e/02-set-nx-px"
+	v2ch01 "example.com/redislock/released/e31c5a0/01-naive-setnx"
+	v2ch02 "example.com/redislock/released/e31c5a0/02-set-nx-px"
 )
 
 // Locks 01 and 02 are not safe once a key has expired, so only plain exclusion is checked.

@@ -1,7 +1,7 @@
 // Package mixed runs released and current locks side by side on one key, as in a rolling
 // deployment, so that each must understand what the other has stored.
 //
-// Module example.com/released exists only in the workspace that ../../workspace.go creates.
+// The released packages exist only in the workspace that ../../workspace.go creates.
 package mixed
 
 import (
@@ -19,7 +19,7 @@ const (
 	v1 = "9324c4e"
 	v2 = "e31c5a0"
 	v3 = "c1459f7"
-	v4 = "23bf499"
+	v4 = "4683477"
 )
 
 const (
