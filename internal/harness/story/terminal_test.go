@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/tools/gotest"
 )
 
 // runInTerminal runs a shell command in the repository's root, and returns what a terminal shows.
@@ -31,7 +32,7 @@ func runInTerminal(t *testing.T, command string) string {
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
 	cmd.Dir = "../../.."
 	cmd.Env = append(os.Environ(), "NO_COLOR=1", "REDISLOCK_COLOUR=",
-		"GOFLAGS="+os.Getenv("GOFLAGS")+" -vet=off -v=false")
+		"GOFLAGS="+os.Getenv("GOFLAGS")+" -vet=off -v=false '"+gotest.QuickBuild+"'")
 	terminal, err := pty.Start(cmd)
 	require.NoError(t, err)
 	defer terminal.Close()

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/tools/gotest"
 )
 
 // Runs the tests in testdata/mixed, which use released and current code side by side.
@@ -22,8 +23,7 @@ func TestMixedVersions(t *testing.T) {
 	// The child inherits this variable. Reading it here makes it part of go test's cache key.
 	t.Log("REDISLOCK_REQUIRE_REDIS=" + os.Getenv("REDISLOCK_REQUIRE_REDIS"))
 
-	cmd := exec.Command("go", "test", "-vet=off", "-count=1",
-		"-gcflags=example.com/redislock/released/...=-N -l -dwarf=false", // compiles faster
+	cmd := exec.Command("go", "test", "-vet=off", "-count=1", gotest.QuickBuild,
 		"-v="+strconv.FormatBool(testing.Verbose()),
 		"-race="+strconv.FormatBool(sim.RaceDetector),
 		"-shuffle="+flag.Lookup("test.shuffle").Value.String())

@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/tools/gotest"
 	"example.com/redislock/internal/tools/repo"
 )
 
@@ -61,7 +62,7 @@ func wordsOnPages(t *testing.T, tree fs.FS) map[string]bool {
 // currentPackages compiles the public packages, and returns an importer for them and their
 // dependencies.
 func currentPackages(t *testing.T, root string) types.Importer {
-	args := []string{"list", "-export", "-deps", "-f={{.ImportPath}} {{.Export}}"}
+	args := []string{"list", "-export", "-deps", gotest.QuickBuild, "-f={{.ImportPath}} {{.Export}}"}
 	for _, dir := range publicPackages {
 		args = append(args, "./"+dir)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/harness/term"
+	"example.com/redislock/internal/tools/gotest"
 	"example.com/redislock/internal/tools/repo"
 )
 
@@ -15,13 +16,13 @@ func (g *generator) output(_ page, args []string) (string, error) {
 	if !strings.HasPrefix(command, "go test ") {
 		return "", fmt.Errorf("%q: only go test is allowed", command)
 	}
-	text, status, err := g.repo.Exec(repo.CleanEnv(), "go", args[1:]...)
+	result, err := gotest.Run(g.repo, repo.CleanEnv(), args[2:]...)
 	if err != nil {
 		return "", err
 	}
-	text = stabilize(text)
-	if status != 0 {
-		text += fmt.Sprintf("(exit status %d)\n", status)
+	text := stabilize(result.Output)
+	if !result.Passed {
+		text += "(exit status 1)\n"
 	}
 	if line := term.TooWide(text); line != "" {
 		return "", fmt.Errorf("%s prints a line wider than a terminal: %s", command, line)

@@ -56,7 +56,7 @@ func record(r *repo.Repo, dir, runFlag string) ([]sim.Record, error) {
 	defer os.RemoveAll(tmp)
 
 	env := append(os.Environ(), "REDISLOCK_RECORD="+tmp)
-	result, err := gotest.Run(r, env, "-vet=off", "-count=1", runFlag, "./"+dir)
+	result, err := gotest.Run(r, env, "-count=1", runFlag, "./"+dir)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"strings"
 
+	"example.com/redislock/internal/tools/gotest"
 	"example.com/redislock/internal/tools/repo"
 )
 
@@ -19,7 +20,7 @@ func CheckJudges(r *repo.Repo, chapters []string, out io.Writer) error {
 		}
 		numbers = append(numbers, e.number)
 	}
-	cmd := exec.Command("go", "test", "-vet=off", "-timeout=30m",
+	cmd := exec.Command("go", "test", "-vet=off", gotest.QuickBuild, "-timeout=30m",
 		"-run=^TestJudges/("+strings.Join(numbers, "|")+")")
 	cmd.Dir = r.Path(packageDir)
 	cmd.Env = append(repo.CleanEnv(), "REDISLOCK_LONG=1")

@@ -167,8 +167,7 @@ func buildCandidates(t *testing.T, scratch *repo.Repo, packages []string) string
 	}
 	source := "package all\nimport \"testing\"\n" + imports.String() + tests.String()
 	require.NoError(t, gosource.Files{"all/all_test.go": source}.Write(scratch.Root))
-	unoptimized := "-gcflags=./...=-N -l -dwarf=false" // compiles faster
-	binary, err := buildTest(scratch, "all", t.TempDir(), unoptimized)
+	binary, err := buildTest(scratch, "all", t.TempDir())
 	assert.NoError(t, err)
 	return binary
 }

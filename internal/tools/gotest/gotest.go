@@ -3,6 +3,7 @@ package gotest
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"example.com/redislock/internal/tools/repo"
@@ -14,9 +15,11 @@ type Result struct {
 	Output string
 }
 
-// Run runs go test in the repository's root. A failing test is not an error.
+// Run runs go test in the repository's root, with [QuickBuild] and without go vet. A failing test
+// is not an error.
 func Run(r *repo.Repo, env []string, args ...string) (Result, error) {
-	output, status, err := r.Exec(env, "go", append([]string{"test"}, args...)...)
+	args = slices.Concat([]string{"test"}, args, []string{"-vet=off", QuickBuild}) // -C must be first
+	output, status, err := r.Exec(env, "go", args...)
 	if err != nil {
 		return Result{}, err
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"example.com/redislock/internal/tools/gotest"
 	"example.com/redislock/internal/tools/repo"
 )
 
@@ -14,12 +15,17 @@ func suggest(command string) error {
 	return errors.New(advice + strings.TrimSpace(command))
 }
 
-func suggestTest(*repo.Repo, arguments) error { return suggest("go test ./...") }
+// quickBuild has double quotes, which every shell understands.
+var quickBuild = `"` + gotest.QuickBuild + `"`
+
+func suggestTest(*repo.Repo, arguments) error {
+	return suggest("go test " + quickBuild + " -vet=off ./...")
+}
 
 func suggestDemo(*repo.Repo, arguments) error { return suggest("go run ./07-failover-demo/demo") }
 
 func suggestPlay(_ *repo.Repo, args arguments) error {
-	return suggest("go run ./internal/tools/game/terminal " + args.value("CH", 0))
+	return suggest("go run " + quickBuild + " ./internal/tools/game/terminal " + args.value("CH", 0))
 }
 
 func suggestRun(_ *repo.Repo, args arguments) error {
@@ -27,7 +33,7 @@ func suggestRun(_ *repo.Repo, args arguments) error {
 	if chapter == "" {
 		return errors.New("name one chapter. For example: make run CH=04")
 	}
-	command := "go run ./internal/tools/holdlock -chapter " + chapter
+	command := "go run " + quickBuild + " ./internal/tools/holdlock -chapter " + chapter
 	if addrs := args.value("ADDRS", 1); addrs != "" {
 		command += ` -addrs "` + addrs + `"`
 	}

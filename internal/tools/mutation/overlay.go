@@ -33,10 +33,7 @@ func testWith(r *repo.Repo, changed gosource.Files, selection []string) (gotest.
 	}
 
 	// -short skips the comparison with recorded timelines, which fails for harmless changes too.
-	// Each mutation recompiles most of the module, which takes half as long unoptimized.
-	args := []string{
-		"-overlay", overlay, "-vet=off", "-short", "-timeout=3m", "-gcflags=./...=-N -l -dwarf=false",
-	}
+	args := []string{"-overlay", overlay, "-short", "-timeout=3m"}
 	erase := term.Progress("compiling and running the tests ...")
 	result, err := gotest.Run(r, repo.CleanEnv(), append(args, selection...)...)
 	erase()

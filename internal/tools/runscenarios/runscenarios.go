@@ -59,11 +59,10 @@ func plainTour(r *repo.Repo, chapters []string, out io.Writer) error {
 	return nil
 }
 
-// RunWithOwnLock implements make 01, make 02 and so on. It checks that a chapter's scenarios still
-// produce their saved timelines, and prints those.
+// RunWithOwnLock implements make 01, make 02 and so on. It runs a chapter's tests, which check that
+// its scenarios still produce their saved timelines, and prints those.
 func RunWithOwnLock(r *repo.Repo, ch repo.Chapter, out io.Writer, pen term.Pen) error {
-	_, err := runPassingTests(r, out, pen, gotest.RunFlag(ch.ScenarioTests()...), "./"+ch.Dir)
-	if err != nil {
+	if _, err := runPassingTests(r, out, pen, "./"+ch.Dir); err != nil {
 		return err
 	}
 	return Tour(r, []string{ch.Number}, out)
@@ -118,7 +117,7 @@ func Explore(r *repo.Repo, out io.Writer, pen term.Pen) error {
 // runPassingTests runs go test and returns its output. If a test fails, it prints the output.
 func runPassingTests(r *repo.Repo, out io.Writer, pen term.Pen, args ...string) (string, error) {
 	erase := term.Progress("compiling and running the tests ...")
-	result, err := gotest.Run(r, testEnv(pen), append([]string{"-vet=off"}, args...)...)
+	result, err := gotest.Run(r, testEnv(pen), args...)
 	erase()
 	if err != nil {
 		return "", err

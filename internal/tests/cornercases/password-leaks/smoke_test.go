@@ -11,6 +11,7 @@ import (
 
 	"example.com/redislock/internal/harness/redistest"
 	"example.com/redislock/internal/harness/testenv"
+	"example.com/redislock/internal/tools/gotest"
 )
 
 // This runs a lifted lock's smoke test with valid and invalid addresses and passwords.
@@ -56,6 +57,6 @@ func buildSmokeTest(t *testing.T) string {
 	binary := filepath.Join(module, "lock.test")
 	dest := filepath.Join(module, "lock")
 	runGo("run", "-C", repoRoot, "./internal/tools/maketargets", "lift", "04", dest, "lock")
-	runGo("test", "-C", module, "-c", "-o", binary, "./lock")
+	runGo("test", "-C", module, gotest.QuickBuild, "-c", "-o", binary, "./lock")
 	return binary
 }
