@@ -36,7 +36,7 @@ func classify(err error) errorClass {
 		return classifyReply(err)
 	case errors.Is(err, redis.ErrClosed), errors.As(err, new(*tls.CertificateVerificationError)):
 		return errorClass{}
-	case isConnectError(err):
+	case isConnectError(err), isFailedPrimary(err):
 		return errorClass{retryable: true}
 	case errors.Is(err, syscall.ETIMEDOUT): // not a slow reply: the OS has closed the connection
 		return errorClass{retryable: true, mayHaveRun: true, staleConn: true}
@@ -67,7 +67,8 @@ var (
 	}
 	permanentRefusals = []string{
 		"NOAUTH", "WRONGPASS", "NOPERM", "DENIED", "OOM", "MISCONF", "WRONGTYPE", "CROSSSLOT",
-		"DB index is out of range",
+		"DB index is out of range", "unknown command",
+		"This instance has cluster support disabled", "SELECT is not allowed in cluster mode",
 	}
 )
 
@@ -115,6 +116,12 @@ func isConnectError(err error) bool {
 		return true
 	}
 	return errors.Is(err, redis.ErrPoolTimeout) || errors.Is(err, redis.ErrPoolExhausted)
+}
+
+// isFailedPrimary reports whether a ClusterClient sent nothing because the cluster has marked the
+// key's primary as failed.
+func isFailedPrimary(err error) bool {
+	return errors.Is(err, redis.ErrClusterTopologyUnhealthy)
 }
 
 // IsTimeout reports whether err is a network timeout.

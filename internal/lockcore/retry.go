@@ -2,6 +2,7 @@ package lockcore
 
 import (
 	"context"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -24,6 +25,7 @@ var noRetries = retryPolicy{shouldRetry: func(error) bool { return false }}
 func (p retryPolicy) retry(ctx context.Context, attempt func(context.Context) error) error {
 	var cause error
 	for {
+		started := time.Now()
 		err := attempt(ctx)
 		if !p.shouldRetry(err) {
 			return err
@@ -34,10 +36,22 @@ func (p retryPolicy) retry(ctx context.Context, attempt func(context.Context) er
 		} else if IsUnknownOutcome(err) {
 			cause = unknownOutcomeError{cause} // the last attempt may have been executed
 		}
-		if Sleep(ctx, p.backoff.Next()) != nil {
+		delay := p.backoff.Next()
+		// go-redis takes a random time to report a failed primary. An attempt that the deadline
+		// interrupted would have an unknown outcome, although nothing was sent.
+		if isFailedPrimary(err) && endsWithin(ctx, delay+3*time.Since(started)) {
+			return cause
+		}
+		if Sleep(ctx, delay) != nil {
 			return cause
 		}
 	}
+}
+
+// endsWithin reports whether ctx has a deadline that is less than d away.
+func endsWithin(ctx context.Context, d time.Duration) bool {
+	deadline, ok := ctx.Deadline()
+	return ok && time.Until(deadline) < d
 }
 
 // SendWithBackoff sends the request, and retries every retryable error until ctx is done.

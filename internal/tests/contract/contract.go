@@ -28,7 +28,8 @@ var (
 	// commonCases apply to every lock.
 	commonCases = slices.Concat(acquireCases, waitCases, maxWaitCases, releaseCases,
 		releaseOutcomeCases, releaseRetryCases, doCases, outageCases, ambiguousCases, hookCases,
-		inputCases, zeroOptionCases, loadCases(quickLoad), deadShardCases(quickLoad.outage))
+		inputCases, zeroOptionCases, failedPrimaryCases, loadCases(quickLoad),
+		deadShardCases(quickLoad.outage))
 
 	// watchdogCases apply to the locks that renew their lease.
 	watchdogCases = slices.Concat(renewalCases, deadlineCases, extendCases, renewalUnlockCases,
