@@ -72,6 +72,9 @@ var (
 	}
 )
 
+// redirects are the prefixes with which a cluster names another node.
+var redirects = []string{"MOVED", "ASK"}
+
 // classifyReply interprets an error reply that may come from Redis. Only a known refusal proves
 // that the command did not run. A proxy can reply ERR after it has forwarded the command, and in a
 // batch, go-redis can return ASK or MOVED although it has followed the redirect.
@@ -107,6 +110,15 @@ func isProxyReply(err error) bool {
 	}
 	first, _ := utf8.DecodeRuneInString(reply.Error())
 	return !unicode.IsUpper(first)
+}
+
+// mayBeFromProxy reports whether err is an error reply that is neither a known refusal nor a
+// redirect. A proxy can word a brief failure like that, as in "ERR backend connection reset".
+func mayBeFromProxy(err error) bool {
+	if !errors.As(err, new(redis.Error)) || hasAnyPrefix(err, redirects) {
+		return false
+	}
+	return classify(err).mayHaveRun
 }
 
 // isConnectError reports whether go-redis got no connection, and therefore sent nothing.

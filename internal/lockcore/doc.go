@@ -19,6 +19,7 @@
 //     blocks the lock for one TTL, or restores a key that Redis had lost and so hides that loss.
 //   - A release that times out is retried in the background for about 20 s, while the process runs.
 //     A repeated Unlock waits for the retry in progress, and can time out behind it.
+//   - A release or rollback that gets an unknown error reply, as from a proxy, is retried for 2 s.
 //   - Those retries take turns, so in an outage some are never sent, and their keys stay.
 //   - Behind a proxy, calls for a dead shard occupy the pool that the other shards need.
 //   - Each connection that has gone silent costs one timeout, so many of them fail a call, or lose

@@ -15,7 +15,8 @@ func (l *Lease) Release(ctx context.Context) error {
 	if !IsReleaseSettled(err) {
 		l.OnOrphan()
 	}
-	if isRetryable(err) && l.inBackground.CompareAndSwap(false, true) {
+	worthRetrying := isRetryable(err) || mayBeFromProxy(err)
+	if worthRetrying && l.inBackground.CompareAndSwap(false, true) {
 		go l.releaseInBackground(ctx)
 	}
 	return err
@@ -36,7 +37,7 @@ func (l *Lease) releaseInBackground(ctx context.Context) {
 		return l.tryRelease(ctx)
 	}
 	ctx = context.WithoutCancel(ctx)
-	l.server.rollbacks.retryInTurn(ctx, l.valid.Start, l.call.Options.newRetryPolicy(), attempt)
+	l.server.rollbacks.retryInTurn(ctx, l.valid.Start, l.call.Options.newCleanupPolicy(), attempt)
 }
 
 // tryRelease makes one attempt to release. Once Redis has replied, later calls return the same

@@ -1,9 +1,13 @@
 package contract
 
 import (
+	"context"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/harness/resp"
 )
@@ -14,14 +18,15 @@ const (
 	replyMoved = "MOVED 3999 127.0.0.1:6381"
 )
 
-// ambiguousReplies look like refusals, but can follow a command that Redis has executed.
-var ambiguousReplies = []string{
-	// In a batch, go-redis follows a redirect, but still returns it as the error if the new
-	// connection breaks. TestBatchKeepsAnOldRedirect in internal/tests/realservers shows that.
-	replyAsk, replyMoved,
-	// A proxy can word its own failure like an error of Redis.
+// disguisedProxyReplies are a proxy's own failures, worded like errors of Redis.
+var disguisedProxyReplies = []string{
 	"ERR backend connection reset", "TIMEOUT no reply from the backend",
 }
+
+// ambiguousReplies look like refusals, but can follow a command that Redis has executed. In a
+// batch, go-redis follows a redirect, but still returns it as the error if the new connection
+// breaks. TestBatchKeepsAnOldRedirect in internal/tests/realservers shows that.
+var ambiguousReplies = append([]string{replyAsk, replyMoved}, disguisedProxyReplies...)
 
 // ambiguousCases cover the error replies that do not prove that a command was rejected.
 var ambiguousCases = []testCase{
@@ -56,6 +61,59 @@ var ambiguousCases = []testCase{
 				assertRedisError(t, lock.Unlock(ctx), reply)
 				assertUnconfirmed(t, lock)
 			}
+		},
+	},
+	{
+		name: "brief_ambiguous_error_does_not_keep_the_key",
+		description: "For a moment, a proxy fails every release with an ambiguous error. Neither " +
+			"Unlock nor the rollback of an acquire leaves the key behind.",
+		only: virtualTime,
+		run: func(t *fixture) {
+			for _, reply := range disguisedProxyReplies {
+				for _, outage := range []time.Duration{2 * time.Millisecond, time.Second} {
+					a := t.newClient("A")
+					lock := a.mustAcquire(key)
+					a.rejectFor(outage, resp.Releases, reply)
+					assertRedisError(t, lock.Unlock(ctx), reply)
+					t.advance(3 * time.Second)
+					require.Zero(t, t.server.TTL(redisKey), "Unlock left the key behind")
+
+					a.rejectFor(outage, resp.Releases, reply)
+					a.replaceNextReply(resp.Acquires, reply)
+					_, err := a.TryLock(ctx, key, ttl)
+					assertRedisError(t, err, reply)
+					t.advance(3 * time.Second)
+					require.Zero(t, t.server.TTL(redisKey), "the rollback left the key behind")
+				}
+			}
+		},
+	},
+	{
+		name: "lasting_ambiguous_error_does_not_delay_other_releases",
+		description: "The releases of five locks keep failing with an ambiguous error, as on a dead " +
+			"shard. Their retries end soon, so another lock's retry gets its turn.",
+		only: virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			healthy := a.mustAcquire(key)
+			onDeadShard := func(args []string) bool {
+				return resp.Releases(args) && !slices.Contains(args, redisKey)
+			}
+			a.rejectFor(time.Hour, onDeadShard, disguisedProxyReplies[0])
+			for i := range 5 {
+				assert.Error(t, a.mustAcquire(fmt.Sprint(deadShard, i)).Unlock(ctx))
+				t.expect(fmt.Sprint(keyPrefix, deadShard, i), anyValue)
+			}
+			t.advance(100 * time.Millisecond)
+			a.rejectFor(2*time.Millisecond, resp.Releases, disguisedProxyReplies[0])
+			assert.Error(t, healthy.Unlock(ctx))
+
+			t.advanceTo(3 * time.Second)
+			assert.Zero(t, t.server.TTL(redisKey), "the key was left behind")
+			retries := 0
+			a.beforeCommand(func(context.Context) { retries++ })
+			t.advance(time.Minute)
+			assert.Zero(t, retries, "retries after three seconds")
 		},
 	},
 	{

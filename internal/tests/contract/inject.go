@@ -75,6 +75,17 @@ func (c *client) replaceNextReply(m resp.Match, reply string) {
 	})
 }
 
+// rejectFor answers the matching commands with an error reply for d, without sending them.
+func (c *client) rejectFor(d time.Duration, m resp.Match, reply string) {
+	end := time.Now().Add(d)
+	c.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+		if m(sim.Args(cmd)) && time.Now().Before(end) {
+			return sim.ErrorReply(reply)
+		}
+		return next(ctx, cmd)
+	})
+}
+
 // delayNext runs f and holds its first matching command in the network for d of virtual time.
 func (c *client) delayNext(m resp.Match, d time.Duration, f func()) {
 	command := c.DeliverLate(m)
