@@ -13,26 +13,43 @@ import (
 // share a connection and read each other's replies. Earlier versions ignore NoRetry.
 var _ *redis.MultiDBClient
 
+// These match go-redis's clients, and also a type that embeds one.
+type (
+	ring interface {
+		Options() *redis.RingOptions
+		Len() int
+	}
+	multiDBClient interface{ ActiveDatabaseID() int }
+	autoPipeliner interface {
+		Config() redis.AutoPipelineOptions
+	}
+)
+
 // CheckClient rejects a client that can admit two holders. It sends nothing. It cannot see through
-// a wrapper, or foresee a Ring's SetAddrs.
+// a wrapper of the interface.
 func CheckClient(rdb redis.UniversalClient) error {
 	if IsNil(rdb) {
 		return errors.New("no Redis client")
 	}
-	switch rdb := rdb.(type) {
-	case *redis.Ring:
-		// Options has the initial shards, and Len counts those that are up now.
-		if len(rdb.Options().Addrs) != 1 || rdb.Len() > 1 {
-			return switchesServersError("a Ring without a single fixed shard")
-		}
-	case *redis.MultiDBClient:
+	switch rdb.(type) {
+	case multiDBClient:
 		return switchesServersError("a MultiDBClient")
-	case *redis.AutoPipeliner:
+	case autoPipeliner:
 		// With a ClusterClient, it can report a failure to connect for a command that it has sent.
 		if !wrapsPlainClient(rdb) {
 			return errors.New("auto-pipelining on a ClusterClient or a MultiDBClient is unsafe: " +
 				"use a Client, or a ClusterClient without auto-pipelining")
 		}
+	}
+	return CheckShards(rdb)
+}
+
+// CheckShards is the part of CheckClient that must be repeated, because a Ring can gain a shard at
+// any time.
+func CheckShards(rdb redis.UniversalClient) error {
+	// Options has the initial shards, and Len counts those that are up now.
+	if r, ok := rdb.(ring); ok && (len(r.Options().Addrs) != 1 || r.Len() > 1) {
+		return switchesServersError("a Ring without a single fixed shard")
 	}
 	return nil
 }
@@ -45,7 +62,7 @@ func switchesServersError(client string) error {
 // wrapsPlainClient reports whether the pipeliner belongs to a redis.Client. go-redis has no getter
 // for that, but the others fail this Watch: a ClusterClient needs a key, and a MultiDBClient checks
 // the context.
-func wrapsPlainClient(pipeliner *redis.AutoPipeliner) bool {
+func wrapsPlainClient(pipeliner redis.UniversalClient) bool {
 	cancelled, cancel := context.WithCancel(context.Background())
 	cancel()
 	return pipeliner.Watch(cancelled, func(*redis.Tx) error { return nil }) == nil

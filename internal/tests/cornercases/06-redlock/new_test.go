@@ -43,7 +43,8 @@ func TestNewRejectsMissingAndDuplicateNodes(t *testing.T) {
 		"long IPv6": {
 			nodes{node("[fd00::1]:6379"), node("[FD00:0:0:0:0:0:0:1]:6379")}, "the same server",
 		},
-		"other database": {nodes{one, otherDB}, "the same server"},
+		"other database":  {nodes{one, otherDB}, "the same server"},
+		"embedded client": {nodes{one, struct{ *redis.Client }{one.(*redis.Client)}}, "the same server"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := redlock.New(tc.nodes)

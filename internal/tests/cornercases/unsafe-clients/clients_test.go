@@ -68,11 +68,14 @@ func lockUser(ch locks.Chapter) user {
 
 func TestSafeClientsWork(t *testing.T) {
 	for name, connect := range map[string]connector{
-		"Client":              plain,
-		"ClusterClient":       cluster,
-		"wrapped Client":      wrapped(plain),
-		"pipelined Client":    pipelined(plain),
-		"asynchronous Client": asynchronous(plain),
+		"Client":                 plain,
+		"ClusterClient":          cluster,
+		"wrapped Client":         wrapped(plain),
+		"embedded Client":        embedded(plain),
+		"embedded ClusterClient": embedded(cluster),
+		"embedded pipeliner":     embedded(pipelined(plain)),
+		"pipelined Client":       pipelined(plain),
+		"asynchronous Client":    asynchronous(plain),
 	} {
 		t.Run(name, func(t *testing.T) {
 			rdb := connect(t)
@@ -93,6 +96,8 @@ func TestClientsThatSwitchServersAreRefused(t *testing.T) {
 		"Ring with an added shard": {ringWithAddedShard, "Ring"},
 		"Ring without shards yet":  {emptyRing, "Ring"},
 		"MultiDBClient":            {multiDB, "MultiDBClient"},
+		"embedded Ring":            {embedded(ringOfTwo), "Ring"},
+		"embedded MultiDBClient":   {embedded(multiDB), "MultiDBClient"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rdb := tt.connect(t)
@@ -105,12 +110,13 @@ func TestClientsThatSwitchServersAreRefused(t *testing.T) {
 
 // To stay small, a lock.go does not count the shards.
 func TestRingOfOneShardWorksOnlyWithProductionLocks(t *testing.T) {
-	rdb := ringOfOne(t)
-	for _, u := range users() {
-		if u.isSmall {
-			assertRefused(t, u, rdb, "Ring")
-		} else {
-			assert.NoError(t, u.use(t.Context(), rdb), u.name)
+	for _, rdb := range []redis.UniversalClient{ringOfOne(t), embedded(ringOfOne)(t)} {
+		for _, u := range users() {
+			if u.isSmall {
+				assertRefused(t, u, rdb, "Ring")
+			} else {
+				assert.NoError(t, u.use(t.Context(), rdb), u.name)
+			}
 		}
 	}
 }
@@ -122,6 +128,7 @@ func TestProductionLocksRefuseUnsafeAutoPipelining(t *testing.T) {
 	}{
 		"ClusterClient":              {pipelined(cluster), "ClusterClient"},
 		"asynchronous ClusterClient": {asynchronous(cluster), "ClusterClient"},
+		"embedded pipeliner":         {embedded(pipelined(cluster)), "ClusterClient"},
 		"ClusterClient for Sentinel": {pipelined(failoverCluster), "ClusterClient"},
 		"MultiDBClient":              {pipelined(multiDB), "MultiDBClient"},
 		"asynchronous MultiDBClient": {asynchronous(multiDB), "MultiDBClient"},

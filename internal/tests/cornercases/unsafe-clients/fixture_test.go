@@ -71,15 +71,38 @@ func ringWithDeadShard(t *testing.T) redis.UniversalClient {
 }
 
 func ringWithAddedShard(t *testing.T) redis.UniversalClient {
-	first := newServer(t)
-	ring := newRing(t, map[string]string{"a": first})
-	ring.SetAddrs(map[string]string{"a": first, "b": newServer(t)})
+	ring := ringOfOne(t)
+	addShard(t, ring)
 	return ring
+}
+
+// addShard gives a ringOfOne a second shard.
+func addShard(t *testing.T, rdb redis.UniversalClient) {
+	ring := rdb.(*redis.Ring)
+	ring.SetAddrs(map[string]string{"a": ring.Options().Addrs["a"], "b": newServer(t)})
 }
 
 func wrapped(connect connector) connector {
 	return func(t *testing.T) redis.UniversalClient {
 		return struct{ redis.UniversalClient }{connect(t)}
+	}
+}
+
+// embedded wraps a client in a struct that embeds its concrete type, and so has all its methods.
+func embedded(connect connector) connector {
+	return func(t *testing.T) redis.UniversalClient {
+		switch rdb := connect(t).(type) {
+		case *redis.Ring:
+			return struct{ *redis.Ring }{rdb}
+		case *redis.MultiDBClient:
+			return struct{ *redis.MultiDBClient }{rdb}
+		case *redis.AutoPipeliner:
+			return struct{ *redis.AutoPipeliner }{rdb}
+		case *redis.ClusterClient:
+			return struct{ *redis.ClusterClient }{rdb}
+		default:
+			return struct{ *redis.Client }{rdb.(*redis.Client)}
+		}
 	}
 }
 
