@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	mathrand "math/rand/v2"
+	"os"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -78,8 +79,8 @@ func retry(ctx context.Context, attempt func() (acquired bool, err error)) error
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		acquired, err := attempt()
 		// If the end of the wait cuts a retry short, the previous attempt's result stands.
-		if wasBusy && ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-			return fmt.Errorf("%w: %w", ErrBusy, err)
+		if ctxErr := interruption(ctx, err); wasBusy && ctxErr != nil {
+			return fmt.Errorf("%w: %w", ErrBusy, ctxErr)
 		}
 		if acquired || err != nil {
 			return err
@@ -91,6 +92,19 @@ func retry(ctx context.Context, attempt func() (acquired bool, err error)) error
 		case <-time.After(delay/2 + mathrand.N(delay/2)):
 		}
 	}
+}
+
+// interruption returns the context's error if that explains err, and otherwise nil.
+func interruption(ctx context.Context, err error) error {
+	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
+		return ctx.Err()
+	}
+	// A connection can time out at the deadline just before ctx does, so also read the clock.
+	timedOut := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
+	if deadline, ok := ctx.Deadline(); timedOut && ok && !time.Now().Before(deadline) {
+		return context.DeadlineExceeded
+	}
+	return nil
 }
 
 // checkTTL rejects a TTL that is too short to work, such as 30 where 30*time.Second was meant.

@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	mathrand "math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -253,8 +254,8 @@ func WaitForLock(ctx context.Context, nodes []redis.UniversalClient, name string
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		lease, err := TryLock(ctx, nodes, name, ttl)
 		// If the end of the wait cuts a retry short, the previous attempt's result stands.
-		if wasBusy && ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-			return nil, fmt.Errorf("%w: %w", ErrBusy, err)
+		if ctxErr := interruption(ctx, err); wasBusy && ctxErr != nil {
+			return nil, fmt.Errorf("%w: %w", ErrBusy, ctxErr)
 		}
 		if !errors.Is(err, ErrBusy) {
 			return lease, err
@@ -266,6 +267,19 @@ func WaitForLock(ctx context.Context, nodes []redis.UniversalClient, name string
 		case <-time.After(delay/2 + mathrand.N(delay/2)):
 		}
 	}
+}
+
+// interruption returns the context's error if that explains err, and otherwise nil.
+func interruption(ctx context.Context, err error) error {
+	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
+		return ctx.Err()
+	}
+	// A connection can time out at the deadline just before ctx does, so also read the clock.
+	timedOut := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
+	if deadline, ok := ctx.Deadline(); timedOut && ok && !time.Now().Before(deadline) {
+		return context.DeadlineExceeded
+	}
+	return nil
 }
 
 // TryLock acquires the named lock and starts its watchdog, or returns ErrBusy. Its ctx limits only

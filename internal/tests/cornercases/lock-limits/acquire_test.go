@@ -302,25 +302,12 @@ func (f *fixture) openConnections(n int) {
 
 // The Sentinel settings in docs/redis-setup.md turn off go-redis's retries.
 func TestLockWithoutRetriesIsFragile(t *testing.T) {
-	noRetries := func(o *redis.Options) { o.MaxRetries = -1 }
-	t.Run("broken connection", func(t *testing.T) {
-		forEach(t, chapters(3, 5), func(f *fixture) {
-			f.a.LoseRequest(resp.Acquires, 1)
-			assert.ErrorIs(f, f.Do(ctx, name, ttl, f.mustNotRun), io.EOF)
-			f.a.LoseRequest(resp.Releases, 1)
-			assert.ErrorIs(f, f.Do(ctx, name, ttl, nothing), f.chapter.ErrLockLost)
-		}, noRetries)
-	})
-	t.Run("deadline during a retry", func(t *testing.T) {
-		forEach(t, chapters(3, 5), func(f *fixture) {
-			f.lockAsRival()
-			time.AfterFunc(time.Millisecond, func() { f.silence(resp.Acquires, 1) })
-			err := f.Do(f.timeout(time.Second), name, ttl, f.mustNotRun)
-			assert.ErrorIs(f, err, os.ErrDeadlineExceeded)
-			// It is ErrBusy too, unless the socket's timer fires before the context's.
-			assert.ErrorIs(f, err, context.DeadlineExceeded)
-		}, noRetries, contextTimeoutEnabled)
-	})
+	forEach(t, chapters(3, 5), func(f *fixture) {
+		f.a.LoseRequest(resp.Acquires, 1)
+		assert.ErrorIs(f, f.Do(ctx, name, ttl, f.mustNotRun), io.EOF)
+		f.a.LoseRequest(resp.Releases, 1)
+		assert.ErrorIs(f, f.Do(ctx, name, ttl, nothing), f.chapter.ErrLockLost)
+	}, noRetries)
 }
 
 // Chapter 05's release is not a script, and bypasses the pipeline.

@@ -51,6 +51,8 @@ type option = func(*redis.Options)
 
 func contextTimeoutEnabled(o *redis.Options) { o.ContextTimeoutEnabled = true }
 
+func noRetries(o *redis.Options) { o.MaxRetries = -1 }
+
 // poolSize is below the simulator's default, as it requires of a client that waits for its pool.
 const poolSize = 5
 
