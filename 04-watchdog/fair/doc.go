@@ -24,7 +24,7 @@
 //   - Calls return soon after their context is done, even if Redis hangs. Only an Unlock whose
 //     context was done beforehand takes up to two seconds.
 //   - Unlock never deletes another client's key, even if commands are delayed, lost or duplicated.
-//   - A crashed holder blocks other clients for at most one TTL.
+//   - A crashed holder blocks other clients for at most the longest TTL that it has requested.
 //   - Waiters acquire the lock in the order in which they joined the queue, each with a full TTL.
 //     A waiter keeps its position whatever happens to its subscription.
 //   - With the default backoff, a lost wake-up costs at most 0.5 s, and any number of crashed or

@@ -22,7 +22,7 @@
 //   - Calls return soon after their context is done, even if Redis hangs. Only an Unlock whose
 //     context was done beforehand takes up to two seconds.
 //   - Unlock never deletes another client's key, even if commands are delayed, lost or duplicated.
-//   - A crashed holder blocks other clients for at most one TTL.
+//   - A crashed holder blocks other clients for at most the longest TTL that it has requested.
 //
 // # Limits
 //

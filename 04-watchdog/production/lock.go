@@ -35,9 +35,9 @@ func (lock *Lock) Context() context.Context { return lock.hold.Context() }
 // is in progress, which without a reply can take a third of the remaining lease.
 //
 // A shorter TTL takes effect as soon as it is sent, because Redis may apply it; a longer one
-// only when Redis confirms it. [Lock.Until] reports the resulting deadline. That may be earlier
-// than requested, because of [WithMaxHold] or because a renewal with a shorter TTL got no reply
-// and could still be executed.
+// only when Redis confirms it. Always check [Lock.Until] afterwards. The deadline may be earlier
+// than requested, because of [WithMaxHold], or because an earlier command to shorten the TTL got no
+// reply and could still be executed.
 func (lock *Lock) Extend(ctx context.Context, ttl time.Duration) error {
 	if lock == nil {
 		return ErrNotHeld

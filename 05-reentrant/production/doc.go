@@ -23,7 +23,7 @@
 //   - Calls return soon after their context is done, even if Redis hangs. Only an Unlock whose
 //     context was done beforehand takes up to two seconds.
 //   - Unlock never deletes another client's key, even if commands are delayed, lost or duplicated.
-//   - A crashed holder blocks other clients for at most one TTL.
+//   - A crashed holder blocks other clients for at most the longest TTL that it has requested.
 //   - A nested acquisition never shortens the outer lease, and releasing it leaves the outer one
 //     held. Acquire and release are idempotent.
 //   - Unlock works when Redis is out of memory. If an Unlock fails, the owner's next release of

@@ -23,7 +23,7 @@
 //   - Calls return soon after their context is done, even if Redis hangs. Only an Unlock whose
 //     context was done beforehand takes up to two seconds.
 //   - Unlock never deletes another client's key, even if commands are delayed, lost or duplicated.
-//   - A crashed holder blocks other clients for at most one TTL.
+//   - A crashed holder blocks other clients for at most the longest TTL that it has requested.
 //   - A call returns as soon as its result is certain. The remaining nodes finish in the
 //     background, so they can lack the key just after TryLock, or have it just after Unlock.
 //     Call [Locker.WaitForReleases] before the process exits.

@@ -2,7 +2,6 @@ package lockcore
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -15,7 +14,7 @@ type Lease struct {
 
 	AcquireRequest *Request              // replies with the holder's PTTL if the lock is busy
 	ParseGrant     func(reply any) error // checks a reply that is not busy; it may still be too late
-	ExtendScript   string                // takes the key, the token and the TTL
+	ExtendScript   string                // has the arguments and replies of extendScript
 	ReleaseRequest *Request              // reused, so that it remembers an unknown outcome
 
 	// SendRelease sends ReleaseRequest and interprets the reply. Its calls do not overlap.
@@ -32,8 +31,8 @@ type Lease struct {
 	valid    Validity
 	onChange func(Validity) // nil until Watch is called
 
-	// maxTrustedTTL is the shortest TTL of any renewal with an unknown outcome. Such a renewal can
-	// still be executed at any time, overwriting a longer TTL that Redis has confirmed since.
+	// maxTrustedTTL is the shortest TTL of any renewal that may shorten the key's, and whose outcome
+	// is unknown. It can still be executed at any time, overwriting a TTL confirmed since.
 	maxTrustedTTL time.Duration
 
 	releaseSem     chan struct{} // held during SendRelease; unlike a mutex, waiting can time out
@@ -99,35 +98,4 @@ func (l *Lease) setValidity(v Validity) {
 	if l.onChange != nil {
 		l.onChange(v)
 	}
-}
-
-// Renew resets the key's TTL if the key still holds the token.
-func (l *Lease) Renew(ctx context.Context, ttl time.Duration) error {
-	opts := l.call.Options
-
-	// Redis may execute the command without our hearing of it, so an earlier deadline applies
-	// before the command is sent. A later one applies only when Redis confirms it.
-	requested := opts.NewValidity(time.Now(), ttl)
-	if requested.Deadline().Before(l.valid.Deadline()) {
-		l.setValidity(requested)
-	}
-
-	req := l.NewRequest(l.ExtendScript, []string{l.call.Key}, l.token, ttl.Milliseconds())
-	reply, err := req.Send(ctx) // no backoff: the watchdog schedules the retries
-	if err == nil {
-		err = ParseStatusReply(reply)
-	}
-	if req.MayHaveRun || IsUnknownOutcome(err) {
-		l.maxTrustedTTL = min(l.maxTrustedTTL, ttl)
-	}
-
-	switch {
-	case err == nil:
-		l.setValidity(opts.NewValidity(req.SentAt, min(ttl, l.maxTrustedTTL)))
-	case errors.Is(err, ErrNotHeld):
-		lost := opts.NewValidity(time.Now(), 0)
-		lost.LossErr = err
-		l.setValidity(lost)
-	}
-	return err
 }

@@ -11,6 +11,8 @@ const (
 	ReplyOK          int64 = 1
 	replyNoKey       int64 = 0
 	replyOtherHolder int64 = -1
+
+	replyKeptLonger int64 = 2 // a renewal has succeeded, but the TTL is longer than it asked for
 )
 
 // parseBusyReply returns a HeldError if the reply to an acquire says that the lock is busy.

@@ -10,6 +10,7 @@
 //   - A renewal waits for up to a third of the remaining lease, or the request timeout if that is
 //     longer. With a slower Redis or an overloaded process, the holder loses the lock. On a single
 //     Redis, a short WithRenewEvery shortens that wait.
+//   - An Extend that fails may still set its TTL, which then stays until the next renewal.
 //   - A lock that is never released is renewed forever, unless WithMaxHold is set.
 //
 // Start reading at watchdog.go and context.go.

@@ -144,9 +144,9 @@ var ambiguousCases = []testCase{
 		},
 	},
 	{
-		name: "ambiguous_renewal_caps_the_deadline",
+		name: "ambiguous_renewal_does_not_undo_an_extend",
 		description: "The watchdog's renewal gets an ambiguous error, and arrives after an Extend " +
-			"to a longer TTL. The holder keeps renewing in time.",
+			"to a longer TTL, which still counts in full.",
 		since: "04",
 		only:  virtualTime,
 		run: func(t *fixture) {
@@ -161,7 +161,8 @@ var ambiguousCases = []testCase{
 				assert.NoError(t, lock.Extend(ctx, time.Hour))
 
 				renewal.Deliver()
-				assert.Equal(t, ttl, t.server.TTL(redisKey))
+				assert.Equal(t, time.Hour, t.server.TTL(redisKey))
+				assert.Greater(t, lock.remaining(), 59*time.Minute)
 				t.advance(2 * ttl)
 				assertRedisState(t)
 				assert.NoError(t, lock.Unlock(ctx))

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/resp"
 )
 
@@ -235,10 +236,9 @@ var extendCases = []testCase{
 		},
 	},
 	{
-		name: "W2_delayed_renewal_keeps_the_short_interval",
-		description: "A delayed renewal can undo a later Extend, so the watchdog keeps renewing " +
-			"often enough for the old TTL.",
-		skip: usesQuorum,
+		name:        "W2_delayed_renewal_does_not_undo_an_extend",
+		description: "A renewal that arrives after a later Extend leaves the longer TTL alone.",
+		skip:        usesQuorum,
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			lock := a.mustAcquire(key)
@@ -246,12 +246,77 @@ var extendCases = []testCase{
 			t.advanceTo(12 * time.Second)
 			assert.NoError(t, lock.Extend(ctx, time.Hour))
 			t.advanceTo(5 * time.Minute)
-			assertRedisState(t)
 
-			renewal.Deliver() // resets the TTL to 30s
+			renewal.Deliver()
+			assert.Greater(t, lock.remaining(), 50*time.Minute)
 			assertRedisState(t)
-			t.advanceTo(10 * time.Minute)
+		},
+	},
+	{
+		name:        "W2_resent_renewal_does_not_cap_an_extend",
+		description: "An hour after a renewal has lost its reply, an Extend counts in full.",
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			lock := a.mustAcquire(key)
+			a.LoseReply(resp.Extends, 1)
+			t.advanceTo(time.Hour + time.Second)
+			assert.NoError(t, lock.Extend(ctx, time.Minute))
+			assert.Greater(t, lock.remaining(), 59*time.Second)
+		},
+	},
+	{
+		name: "W2_renewal_undoes_an_unconfirmed_longer_ttl",
+		description: "An Extend to an hour fails, but arrives later. The next renewal restores the " +
+			"old TTL, so that a crash does not block the lock for an hour.",
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			leaveAnHour(t, a, a.mustAcquire(key))
+			t.advanceTo(ttl/3 + time.Second)
+			assert.LessOrEqual(t, t.server.TTL(redisKey), ttl)
+		},
+	},
+	{
+		name: "W2_slow_link_keeps_a_lock_with_a_longer_ttl",
+		description: "Restoring the TTL takes a second round trip. A lock survives a link that " +
+			"leaves time for only one.",
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			lock := a.mustAcquire(key)
+			leaveAnHour(t, a, lock)
+			a.addLatency(4 * time.Second)
+			t.advanceTo(2 * time.Minute)
 			assert.NoError(t, lock.cause())
+		},
+	},
+	{
+		name: "W7_restoring_the_ttl_respects_the_max_hold",
+		description: "The second round trip of a renewal that finds a longer TTL does not move the " +
+			"deadline beyond WithMaxHold.",
+		run: func(t *fixture) {
+			const maxHold = 35 * time.Second
+			a := t.newClient("A").withOptions(locks.Options{MaxHold: maxHold})
+			lock := a.mustAcquire(key)
+			t.server.Set(redisKey, t.server.Value(redisKey), time.Hour)
+			a.addLatency(2 * time.Second)
+			t.advanceTo(15 * time.Second)
+			assert.LessOrEqual(t, t.server.TTL(redisKey), ttl)
+			assert.LessOrEqual(t, t.now()+lock.remaining(), maxHold)
+		},
+	},
+	{
+		name: "W2_longer_ttl_on_a_replica_is_no_renewal",
+		description: "A demoted primary still has the key, with a TTL that a renewal need not " +
+			"raise. That does not move the deadline.",
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			lock := a.mustAcquire(key)
+			leaveAnHour(t, a, lock)
+			t.world.Nodes()[0].FailScriptWrites(replyReadOnly)
+			t.advanceTo(ttl)
+			assertLost(t, lock)
+			assert.ErrorContains(t, lock.cause(), "READONLY")
+			t.server.Recover()
+			t.expireKey(redisKey)
 		},
 	},
 	{
@@ -332,4 +397,13 @@ func capLease(t *fixture, c *client, lock *handle, limit time.Duration) {
 	c.DeliverLate(resp.Extends)
 	assertUnknownOutcome(t, lock.Extend(ctx, limit))
 	assert.NoError(t, lock.Extend(ctx, ttl))
+}
+
+// leaveAnHour gives the key a TTL of an hour, through an Extend that has failed.
+func leaveAnHour(t *fixture, c *client, lock *handle) {
+	longer := c.DeliverLate(resp.Extends)
+	assertUnknownOutcome(t, lock.Extend(ctx, time.Hour))
+	t.advance(time.Millisecond) // a quorum's node stops waiting at the same instant as Extend
+	longer.Deliver()
+	require.Equal(t, time.Hour, t.server.TTL(redisKey))
 }
