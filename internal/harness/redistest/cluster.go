@@ -8,12 +8,20 @@ import (
 // lastSlot is the highest hash slot of a Redis Cluster.
 const lastSlot = 16383
 
+// Values of cluster-node-timeout, in milliseconds.
+const (
+	longNodeTimeout  = "60000" // no failover on a busy machine
+	shortNodeTimeout = "500"
+)
+
 // Cluster is a Redis Cluster of two primaries and a replica. One primary serves nearly all slots,
 // so a test knows where its keys are. It needs Redis 7 or later.
 type Cluster struct {
 	Primary *Server // serves every slot but the last
 	Replica *Server // replicates Primary
 	Target  *Server // serves the last slot, and receives migrated slots
+
+	running []*Server // all nodes, except those that Fail has stopped
 }
 
 // StartCluster starts a cluster and waits until all nodes agree on its layout.
@@ -25,14 +33,22 @@ func StartCluster(t T) *Cluster {
 // StartCluster is like the function [StartCluster].
 func (c Config) StartCluster(t T) *Cluster {
 	t.Helper()
+	return c.startCluster(t, 1)
+}
+
+// startCluster starts Primary, Replica, and further primaries with one of the last slots each.
+func (c Config) startCluster(t T, furtherPrimaries int) *Cluster {
+	t.Helper()
 	NeedVersion(t, "7", "cluster-port")
 	var nodes []*Server
-	for range 3 {
+	for range 2 + furtherPrimaries {
 		nodes = append(nodes, c.startClusterNode(t, nodes))
 	}
-	cluster := &Cluster{Primary: nodes[0], Replica: nodes[1], Target: nodes[2]}
-	cluster.Primary.do("CLUSTER", "ADDSLOTSRANGE", 0, lastSlot-1)
-	cluster.Target.do("CLUSTER", "ADDSLOTS", lastSlot)
+	cluster := &Cluster{Primary: nodes[0], Replica: nodes[1], Target: nodes[2], running: nodes}
+	cluster.Primary.do("CLUSTER", "ADDSLOTSRANGE", 0, lastSlot-furtherPrimaries)
+	for i, node := range nodes[2:] {
+		node.do("CLUSTER", "ADDSLOTS", lastSlot-i)
+	}
 
 	primaryID := cluster.Primary.clusterID()
 	cluster.Replica.awaitReply(primaryID, "CLUSTER", "NODES")
@@ -54,7 +70,7 @@ func (c Config) startClusterNode(t T, others []*Server) *Server {
 	}
 	node := c.with(
 		"--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(busPort),
-		"--cluster-node-timeout", "60000", // no automatic failover on a busy machine
+		"--cluster-node-timeout", longNodeTimeout,
 	).Start(t)
 	node.do("CLUSTER", "SET-CONFIG-EPOCH", len(others)+1) // distinct, to avoid an epoch collision
 	for _, other := range others {
@@ -65,12 +81,12 @@ func (c Config) startClusterNode(t T, others []*Server) *Server {
 
 // AddTarget adds a primary without slots, as when a cluster grows, and makes it the Target.
 func (c *Cluster) AddTarget() {
-	others := []*Server{c.Primary, c.Replica, c.Target}
-	c.Target = c.Primary.config.startClusterNode(c.Primary.t, others)
-	for _, other := range others {
+	c.Target = c.Primary.config.startClusterNode(c.Primary.t, c.running)
+	for _, other := range c.running {
 		other.awaitReply(c.Target.clusterID(), "CLUSTER", "NODES")
 	}
 	c.Target.awaitReply("cluster_state:ok", "CLUSTER", "INFO")
+	c.running = append(c.running, c.Target)
 }
 
 func (s *Server) clusterID() string { return fmt.Sprint(s.do("CLUSTER", "MYID").Val()) }
