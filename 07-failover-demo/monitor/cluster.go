@@ -4,18 +4,13 @@ import (
 	"context"
 	"fmt"
 	"regexp"
-	"slices"
 	"sync"
 
 	"github.com/redis/go-redis/v9"
 )
 
-// These match parts of the line that describes the node itself in its reply to CLUSTER NODES.
-var (
-	ownID           = regexp.MustCompile(`(?m)^(\w+) \S+ myself,`)
-	servesAllSlots  = regexp.MustCompile(`(?m)myself,master.* 0-16383$`)
-	migrationTarget = regexp.MustCompile(`\[\d+->-(\w+)\]`)
-)
+// servesAllSlots matches the line that describes the node itself in its reply to CLUSTER NODES.
+var servesAllSlots = regexp.MustCompile(`(?m)myself,master.* 0-16383$`)
 
 // scanStandalone scans one server. If that is a cluster node, other nodes may have keys too.
 func (a *auditor) scanStandalone(ctx context.Context, rdb *redis.Client) error {
@@ -29,49 +24,54 @@ func (a *auditor) scanStandalone(ctx context.Context, rdb *redis.Client) error {
 	return a.scanServer(ctx, rdb, rdb)
 }
 
-// scanCluster reads the keys through the cluster client, which follows the redirects of a
-// migrating slot.
+// scanCluster scans every primary. go-redis also visits those that are down and have no slots, so
+// the scan ends, without their errors, as soon as only they are left.
 func (a *auditor) scanCluster(ctx context.Context, cluster *redis.ClusterClient) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	var mu sync.Mutex
-	var views []string // each scanned primary's CLUSTER NODES
+	var scanErrs []error // all of them, because the first may be that of a retired primary
+	covered := newCoverage()
 	err := cluster.ForEachMaster(ctx, func(ctx context.Context, primary *redis.Client) error {
-		addr := primary.Options().Addr
-		if err := a.scanServer(ctx, primary, cluster); err != nil {
-			return fmt.Errorf("%s: %w", addr, err)
-		}
-		view, err := primary.ClusterNodes(ctx).Result()
-		switch {
-		case redis.HasErrorPrefix(err, "NOPERM"):
-			a.addGap("a new primary may have been missed; the user lacks +cluster|nodes")
-		case err != nil && !isErrorReply(err): // a proxy may not know the command
-			return fmt.Errorf("%s: %w", addr, err)
-		}
+		nodes, err := a.scanPrimary(ctx, primary, cluster)
 		mu.Lock()
 		defer mu.Unlock()
-		views = append(views, view)
+		if err != nil {
+			scanErrs = append(scanErrs, fmt.Errorf("%s: %w", primary.Options().Addr, err))
+			return nil
+		}
+		covered.add(nodes)
+		if covered.onlyRetiredLeft() {
+			cancel()
+		}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	for _, id := range unscannedTargets(views) {
-		a.addGap("node " + id + " is importing its first slot; " +
-			"scanning it needs go-redis v9.24.1 and +cluster|shards")
+	if covered.onlyRetiredLeft() {
+		return nil
 	}
-	return nil
+	for _, gap := range covered.gaps() {
+		a.addGap(gap)
+	}
+	return joinErrors(scanErrs...)
 }
 
-// unscannedTargets returns the IDs of the nodes that receive keys but gave none of the views.
-// A client that uses CLUSTER SLOTS does not know a primary until it has a slot.
-func unscannedTargets(views []string) []string {
-	var scanned, targets []string
-	for _, view := range views {
-		if match := ownID.FindStringSubmatch(view); match != nil {
-			scanned = append(scanned, match[1])
-		}
-		for _, match := range migrationTarget.FindAllStringSubmatch(view, -1) {
-			targets = append(targets, match[1])
-		}
+// scanPrimary returns the primary's reply to CLUSTER NODES, or "" if that is an error reply. It
+// reads the keys through the cluster client, which follows the redirects of a migrating slot.
+func (a *auditor) scanPrimary(
+	ctx context.Context, primary *redis.Client, cluster *redis.ClusterClient,
+) (nodes string, err error) {
+	if err := a.scanServer(ctx, primary, cluster); err != nil {
+		return "", err
 	}
-	return slices.DeleteFunc(targets, func(id string) bool { return slices.Contains(scanned, id) })
+	nodes, err = primary.ClusterNodes(ctx).Result()
+	switch {
+	case redis.HasErrorPrefix(err, "NOPERM"):
+		a.addGap("a new primary may have been missed; the user lacks +cluster|nodes")
+	case err != nil && !isErrorReply(err): // a proxy may not know the command
+		return "", err
+	}
+	return nodes, nil
 }
