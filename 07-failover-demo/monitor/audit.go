@@ -107,6 +107,14 @@ func (a *auditor) scanServer(
 	}
 	a.addPolicy(rdb.Options().Addr, policy)
 
+	link, err := infoField(ctx, rdb, "replication", "master_link_status")
+	if err != nil {
+		return err
+	}
+	if link == "down" {
+		a.addGap(rdb.Options().Addr + " is a replica that is out of sync; audit its primary")
+	}
+
 	var cursor uint64
 	for {
 		names, next, err := rdb.Scan(ctx, cursor, a.limits.Pattern, a.limits.Page).Result()
