@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	watchdog "example.com/redislock/04-watchdog/production"
 	"example.com/redislock/07-failover-demo/monitor"
 	"example.com/redislock/internal/harness/redistest"
 )
@@ -114,4 +115,23 @@ func TestAuditWithAPrimaryThatHasNoAddress(t *testing.T) {
 	require.NoError(t, err)
 	assert.False(t, report.Complete)
 	assert.Regexp(t, oldID+" is down", report.Gaps)
+}
+
+// go-redis fails a command for a failed primary before it chooses a node.
+func TestOnlyTheClustersHookSeesAFailedPrimary(t *testing.T) {
+	t.Parallel()
+	cluster := redistest.StartClusterOfThree(t)
+	cluster.Fail(cluster.Primary)
+	rdb := connectToCluster(t, &redis.ClusterOptions{Addrs: []string{cluster.Target.Addr()}})
+	onCluster, onNodes := monitor.New(), monitor.New()
+	rdb.AddHook(onCluster.Hook("redis"))
+	rdb.OnNewNode(func(node *redis.Client) { node.AddHook(onNodes.Hook("redis")) })
+
+	_, err := watchdog.New(rdb).TryLock(ctx, "order:1", ttl)
+	require.Error(t, err)
+
+	awaitMetric(t, onCluster, "commands_total", "command=acquire", "outcome=no_connection")
+	assert.Zero(t, scrape(t, onCluster).sum("commands_total", "command=connect"))
+	assert.Zero(t, scrape(t, onNodes).sum("commands_total", "command=acquire"))
+	assert.Positive(t, scrape(t, onNodes).commands("connect", "done"))
 }

@@ -98,8 +98,6 @@ func TestAuditOfACluster(t *testing.T) {
 	seedAddrs := []string{primaries[0].Options().Addr}
 	cluster := redis.NewClusterClient(&redis.ClusterOptions{Addrs: seedAddrs})
 	defer func() { require.NoError(t, cluster.Close()) }()
-	m := monitor.New()
-	cluster.OnNewNode(func(rdb *redis.Client) { rdb.AddHook(m.Hook("redis")) })
 	seedKeys(t, cluster)
 	for _, c := range primaries {
 		require.Positive(t, c.DBSize(ctx).Val(), "all keys are on one primary")
@@ -109,5 +107,4 @@ func TestAuditOfACluster(t *testing.T) {
 	require.NoError(t, err)
 	requireSeedReport(t, report)
 	require.Len(t, report.Policies, 2)
-	require.Positive(t, scrape(t, m).commands("connect", "done"), "the hook saw no connection")
 }
