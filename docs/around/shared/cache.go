@@ -2,6 +2,7 @@ package shared
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -11,7 +12,8 @@ import (
 
 // Cached returns the value of key. On a miss, one caller runs fill and caches the result for ttl.
 // An empty value counts as a miss, so fill should return a placeholder instead, such as "none".
-// Code that changes what fill reads must call Invalidate.
+// Code that changes what fill reads must call Invalidate. If a fill loses its lock and then its
+// connection, a stale value can still stay for ttl.
 //
 // The lock has the same name as the entry, so a locker on the same Redis needs a key prefix.
 // Without one, a miss returns an error, and a concurrent call can return the lock's token as the
@@ -27,8 +29,9 @@ func Cached(
 		}
 		err = rdb.Set(ctx, key, value, ttl).Err() // Even after an error, it may be stored.
 		// If the lock was lost, Invalidate has not waited for this fill, so the value may be stale.
-		if watchdog.FromContext(ctx).Extend(ctx, lockTTL) != nil {
-			return value, rdb.Del(context.WithoutCancel(ctx), key).Err()
+		// The caller's cancellation is not a loss, so it must not fail this check.
+		if watchdog.FromContext(ctx).Extend(context.WithoutCancel(ctx), lockTTL) != nil {
+			return value, deleteEntry(ctx, rdb, key)
 		}
 		return value, err
 	}
@@ -45,8 +48,16 @@ func Invalidate(
 	defer cancel()
 	lock, err := locker.Lock(ctx, key, lockTTL)
 	if err != nil {
-		return err
+		// A full Redis refuses the lock, but accepts DEL. A fill may undo that DEL, so still fail.
+		return errors.Join(err, deleteEntry(ctx, rdb, key))
 	}
 	defer lock.Unlock(ctx) // A loss is harmless: any later fill reads the new value.
+	return deleteEntry(ctx, rdb, key)
+}
+
+// deleteEntry deletes key, even if ctx has been cancelled or has timed out.
+func deleteEntry(ctx context.Context, rdb redis.UniversalClient, key string) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second)
+	defer cancel()
 	return rdb.Del(ctx, key).Err()
 }

@@ -8,10 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	watchdog "example.com/redislock/04-watchdog/production"
+	"example.com/redislock/internal/harness/redistest"
 	"example.com/redislock/internal/harness/resp"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
@@ -25,6 +27,8 @@ var errDatabase = errors.New("database unavailable")
 func cachedPrice(c *sim.Client, fill func(context.Context) (string, error)) (string, error) {
 	return Cached(ctx, c.Redis(), watchdog.New(c.Redis()), priceKey, time.Hour, fill)
 }
+
+func fill95(context.Context) (string, error) { return "95", nil }
 
 // Ten servers miss the same entry, and only one queries the database.
 // Covers U7 in docs/faults.md.
@@ -84,9 +88,8 @@ func TestCachedRejectsALockOnItsOwnKey(t *testing.T) {
 		node := w.AddNode("Redis")
 		rdb := w.AddClient("A", node).Redis()
 		locker := watchdog.New(rdb, watchdog.WithKeyPrefix(""))
-		fill := func(context.Context) (string, error) { return "95", nil }
 
-		price, err := Cached(ctx, rdb, locker, priceKey, time.Hour, fill)
+		price, err := Cached(ctx, rdb, locker, priceKey, time.Hour, fill95)
 		assert.ErrorContains(t, err, "key prefix")
 		assert.Empty(t, price)
 		assert.Empty(t, node.Value(priceKey))
@@ -105,6 +108,64 @@ func TestCachedOnABrokenConnection(t *testing.T) {
 		assert.Equal(trial, 1, fills)
 		assert.Equal(trial, "95", trial.Node.Value(priceKey))
 		assert.Empty(trial, trial.Node.Value("lock:"+priceKey))
+	})
+}
+
+// The caller gives up while the reply to SET is on its way.
+func TestCachedAfterTheCallerCancels(t *testing.T) {
+	tests := []struct {
+		name     string
+		loseLock bool
+		want     string
+	}{
+		{name: "the value stays", want: "95"},
+		{name: "after a loss, it is deleted", loseLock: true},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			timeline.Run(t, func(w *sim.World) {
+				node := w.AddNode("Redis")
+				a := w.AddClient("A", node)
+				requestCtx, hangUp := context.WithCancel(ctx)
+				defer hangUp()
+				a.PauseAfter(resp.Named("SET"))
+				a.Do(func() {
+					locker := watchdog.New(a.Redis())
+					_, err := Cached(requestCtx, a.Redis(), locker, priceKey, time.Hour, fill95)
+					assert.NoError(t, err)
+				})
+				require.Equal(t, "95", node.Value(priceKey))
+
+				hangUp()
+				if tt.loseLock {
+					node.Delete("lock:" + priceKey)
+				}
+				a.Resume()
+				w.AdvanceTo(time.Second)
+				assert.Equal(t, tt.want, node.Value(priceKey))
+				assert.Empty(t, node.Value("lock:"+priceKey))
+			})
+		})
+	}
+}
+
+// This is a documented limit: A stores the old price after Invalidate, and cannot delete it again.
+func TestCachedStaysStaleAfterALossAndAPartition(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		a, b := w.AddClient("A", node), w.AddClient("B", node)
+		a.PauseBefore(resp.Named("SET"))
+		a.PauseBefore(resp.Extends)
+		a.Do(func() { _, _ = cachedPrice(a, fill95) })
+
+		node.Delete("lock:" + priceKey)
+		require.NoError(t, Invalidate(ctx, b.Redis(), watchdog.New(b.Redis()), priceKey))
+		a.Resume()
+		a.Partition()
+		a.Resume()
+		w.AdvanceTo(59 * time.Minute)
+		assert.Equal(t, "95", node.Value(priceKey))
+		assert.Equal(t, time.Minute, node.TTL(priceKey))
 	})
 }
 
@@ -166,9 +227,7 @@ func TestInvalidateOutwaitsACrashedFill(t *testing.T) {
 		node := w.AddNode("Redis")
 		a, b := w.AddClient("A", node), w.AddClient("B", node)
 		a.CrashAfter(func(args []string) bool { return resp.Name(args) == "SET" })
-		a.Do(func() {
-			_, _ = cachedPrice(a, func(context.Context) (string, error) { return "95", nil })
-		})
+		a.Do(func() { _, _ = cachedPrice(a, fill95) })
 		require.Equal(t, "95", node.Value(priceKey))
 
 		assert.NoError(t, Invalidate(ctx, b.Redis(), watchdog.New(b.Redis()), priceKey))
@@ -180,9 +239,63 @@ func TestInvalidateReportsAHungFill(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		node := w.AddNode("Redis")
 		node.Set("lock:"+priceKey, "a hung fill", time.Hour)
+		node.Set(priceKey, "95", time.Hour)
 		rdb := w.AddClient("A", node).Redis()
 		assert.ErrorIs(t, Invalidate(ctx, rdb, watchdog.New(rdb), priceKey), watchdog.ErrNotAcquired)
 		assert.Equal(t, time.Minute, w.Now())
+		assert.Empty(t, node.Value(priceKey), "the DEL must not share the wait's deadline")
+	})
+}
+
+// A full Redis refuses the lock, but accepts DEL.
+func TestInvalidateOnAFullRedis(t *testing.T) {
+	rdb := redistest.Start(t, "--maxmemory-policy", "noeviction").Client(t)
+	locker := watchdog.New(rdb, watchdog.WithRequestTimeout(5*time.Second))
+	require.NoError(t, rdb.Set(ctx, priceKey, "95", time.Hour).Err())
+	require.NoError(t, rdb.ConfigSet(ctx, "maxmemory", "1").Err())
+
+	assert.ErrorContains(t, Invalidate(ctx, rdb, locker, priceKey), "OOM")
+	assert.ErrorIs(t, rdb.Get(ctx, priceKey).Err(), redis.Nil)
+}
+
+// The lock retries for longer than go-redis does, so a DEL before the lock would fail.
+func TestInvalidateRidesOutARestart(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		node.Set(priceKey, "95", time.Hour)
+		rdb := w.AddClient("A", node).Redis()
+		node.FailCommands("LOADING Redis is loading the dataset in memory")
+		time.AfterFunc(time.Second, node.Recover)
+
+		assert.NoError(t, Invalidate(ctx, rdb, watchdog.New(rdb), priceKey))
+		assert.Empty(t, node.Value(priceKey))
+	})
+}
+
+// B reads the entry just before A acquires its lock. If A had already deleted the entry, B would
+// fill it, and A would delete the new value.
+func TestInvalidateCausesOneFill(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		node.Set(priceKey, "95", time.Hour)
+		a, b := w.AddClient("A", node), w.AddClient("B", node)
+		fills := 0
+		fill := func(context.Context) (string, error) {
+			fills++
+			return "80", nil
+		}
+		a.PauseBefore(resp.Named("acquire"))
+		a.Do(func() {
+			assert.NoError(t, Invalidate(ctx, a.Redis(), watchdog.New(a.Redis()), priceKey))
+		})
+		_, err := cachedPrice(b, fill)
+		require.NoError(t, err)
+		a.Resume()
+
+		price, err := cachedPrice(b, fill)
+		require.NoError(t, err)
+		assert.Equal(t, "80", price)
+		assert.Equal(t, 1, fills)
 	})
 }
 
