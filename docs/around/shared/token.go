@@ -33,7 +33,13 @@ const refreshTimeout, storeTimeout = time.Minute, 30 * time.Second
 // and the user has to log in again. rdb must read from the primary, without a client-side cache,
 // because a stale read returns a spent token.
 //
+// A new refresh token keeps the old one's TTL. For a sliding login, have refresh send EXPIRE for
+// "{account}:refresh" before it calls the provider. When that key expires, a cached access token is
+// still served for the rest of its own TTL.
+//
 // To log the user out or in, first delete or replace the refresh token, and then the access token.
+//
+// AccessToken needs Redis 6 or later, for KEEPTTL.
 func AccessToken(
 	ctx context.Context, rdb redis.UniversalClient, locker *watchdog.Locker,
 	account string, refresh func(ctx context.Context, token string) (Tokens, error),
@@ -54,6 +60,7 @@ func AccessToken(
 		ctx = context.WithoutCancel(ctx)
 		refreshCtx, cancel := context.WithTimeout(ctx, refreshTimeout)
 		defer cancel()
+		requested := time.Now()
 		tokens, err := refresh(refreshCtx, token)
 		if err != nil {
 			return "", err
@@ -62,7 +69,7 @@ func AccessToken(
 		if err := replaceRefreshToken(ctx, rdb, refreshKey, token, tokens.Refresh); err != nil {
 			return "", err
 		}
-		return cacheAccessToken(ctx, rdb, accessKey, refreshKey, tokens)
+		return cacheAccessToken(ctx, rdb, accessKey, refreshKey, tokens, requested)
 	}
 	return loadOrCompute(ctx, locker, account, loader(rdb, accessKey), refreshAndStore)
 }
@@ -74,7 +81,7 @@ local key, old, new = KEYS[1], ARGV[1], ARGV[2]
 local current = redis.call('GET', key)
 if current == new then return 1 end
 if current ~= old then return 0 end
-redis.call('SET', key, new)
+redis.call('SET', key, new, 'KEEPTTL')
 return 1`
 
 // replaceRefreshToken stores next, unless the stored token is no longer old. It retries, because
@@ -95,27 +102,37 @@ func replaceRefreshToken(
 	}
 }
 
-// cacheScript caches the access token only for the login that it belongs to.
-const cacheScript = `-- cache: 1 stored, 0 the login has changed
-local accessKey, refreshKey, access, refresh, ttl = KEYS[1], KEYS[2], ARGV[1], ARGV[2], ARGV[3]
+// cacheScript fills the empty entry, but only for the login that the access token belongs to.
+const cacheScript = `-- cache: 1 done, 0 the login has changed
+local accessKey, refreshKey, access, refresh = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
 if redis.call('GET', refreshKey) ~= refresh then return 0 end
-redis.call('SET', accessKey, access, 'PX', ttl)
+redis.call('SET', accessKey, access, 'XX', 'KEEPTTL')
 return 1`
 
 // cacheAccessToken returns the access token even if Redis fails, since the login is safe by then.
+// The token's lifetime counts from the request, because the provider may have issued it at once.
 func cacheAccessToken(
-	ctx context.Context, rdb redis.UniversalClient, accessKey, refreshKey string, tokens Tokens,
+	ctx context.Context, rdb redis.UniversalClient, accessKey, refreshKey string,
+	tokens Tokens, requested time.Time,
 ) (string, error) {
 	if tokens.Access == "" {
 		return "", errors.New("refresh returned no access token")
 	}
-	ttl := (tokens.Lasts - tokens.Lasts/10).Milliseconds() // leave time to use it
-	if ttl <= 0 {
+	margin := tokens.Lasts / 10 // leave time to use it
+	sent := time.Now()
+	ttl := tokens.Lasts - margin - sent.Sub(requested)
+	if ttl < time.Millisecond {
 		return tokens.Access, nil
 	}
+	// If Redis stalls, a TTL starts late and can outlast the token. So start it on an empty entry,
+	// which counts as a miss, and fill the entry only if Redis has replied in time.
+	err := rdb.Set(ctx, accessKey, "", ttl).Err()
+	if err != nil || time.Since(sent) > margin {
+		return tokens.Access, err
+	}
 	keys := []string{accessKey, refreshKey}
-	stored, err := rdb.Eval(ctx, cacheScript, keys, tokens.Access, tokens.Refresh, ttl).Bool()
-	if err == nil && !stored {
+	sameLogin, err := rdb.Eval(ctx, cacheScript, keys, tokens.Access, tokens.Refresh).Bool()
+	if err == nil && !sameLogin {
 		return "", ErrLoginChanged
 	}
 	return tokens.Access, err

@@ -123,6 +123,134 @@ func TestAccessTokenAfterAnIncompleteResponse(t *testing.T) {
 	}
 }
 
+func TestAccessTokenKeepsTheLoginsTTL(t *testing.T) {
+	tests := []struct {
+		name    string
+		ttl     time.Duration
+		sliding bool // refresh extends the key, as AccessToken's comment advises
+		want    time.Duration
+	}{
+		{name: "eight hours", ttl: 8 * time.Hour, want: 5 * time.Hour},
+		{name: "sliding", ttl: 8 * time.Hour, sliding: true, want: 8 * time.Hour},
+		{name: "no TTL", want: sim.Forever},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			loggedIn(t, func(w *sim.World, node *sim.Node, rdb redis.UniversalClient) {
+				node.Set(refreshKey, "refresh 1", tt.ttl)
+				w.AdvanceTo(3 * time.Hour)
+				refresh := func(ctx context.Context, token string) (Tokens, error) {
+					if tt.sliding {
+						assert.NoError(t, rdb.Expire(ctx, refreshKey, tt.ttl).Err())
+					}
+					return slowRefresh(0)(ctx, token)
+				}
+
+				_, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", refresh)
+				require.NoError(t, err)
+				assert.Equal(t, "refresh 2", node.Value(refreshKey))
+				assert.Equal(t, tt.want, node.TTL(refreshKey))
+			})
+		})
+	}
+}
+
+// A command that the ACL denies would fail after the refresh token has been spent.
+func TestAccessTokenKeepsTheLoginsTTLUnderAnACL(t *testing.T) {
+	server := redistest.Start(t)
+	admin := server.Client(t)
+	rules := []string{"on", ">" + redistest.Password, "~{shop}:*", "+eval", "+get", "+set"}
+	require.NoError(t, admin.ACLSetUser(ctx, "shop", rules...).Err())
+	require.NoError(t, admin.Set(ctx, refreshKey, "refresh 1", 8*time.Hour).Err())
+	rdb := redis.NewClient(&redis.Options{
+		Addr: server.Addr(), Username: "shop", Password: redistest.Password,
+	})
+	t.Cleanup(func() { _ = rdb.Close() })
+	locker := watchdog.New(admin, watchdog.WithRequestTimeout(5*time.Second))
+
+	_, err := AccessToken(ctx, rdb, locker, "shop", slowRefresh(0))
+	require.NoError(t, err)
+	assert.Equal(t, "refresh 2", admin.Get(ctx, refreshKey).Val())
+	assert.Equal(t, "access 2", admin.Get(ctx, accessKey).Val())
+	assert.Greater(t, admin.TTL(ctx, refreshKey).Val(), 7*time.Hour)
+}
+
+// The provider issues a one-minute token at once, and then 15 s pass before Redis stores it.
+func TestAccessTokenLifetimeCountsFromTheRequest(t *testing.T) {
+	const delay = 15 * time.Second
+	tests := map[string]func(*sim.Node){
+		"the provider's reply is slow": func(*sim.Node) { time.Sleep(delay) },
+		"Redis is down": func(node *sim.Node) {
+			node.Crash()
+			time.AfterFunc(delay, node.Restart)
+		},
+	}
+	for name, fault := range tests {
+		t.Run(name, func(t *testing.T) {
+			loggedIn(t, func(w *sim.World, node *sim.Node, rdb redis.UniversalClient) {
+				refresh := func(ctx context.Context, token string) (Tokens, error) {
+					fault(node)
+					return oneMinuteToken(ctx, token)
+				}
+
+				access, err := AccessToken(ctx, rdb, watchdog.New(rdb), "shop", refresh)
+				require.NoError(t, err)
+				assert.Equal(t, "access 2", access)
+				assert.InDelta(t, 54, (w.Now() + node.TTL(accessKey)).Seconds(), 0.01)
+			})
+		})
+	}
+}
+
+func oneMinuteToken(context.Context, string) (Tokens, error) {
+	return Tokens{Access: "access 2", Refresh: "refresh 2", Lasts: time.Minute}, nil
+}
+
+// Redis stalls at one of the three writes that store a one-minute token, and runs it afterwards.
+func TestAccessTokenIsNotCachedBeyondItsLifetime(t *testing.T) {
+	// go-redis waits, resends, or gives up. The longest stall outlasts the token.
+	stalls := []time.Duration{3 * time.Second, 8 * time.Second, 15 * time.Second, 2 * time.Minute}
+	for _, stall := range stalls {
+		for write := 1; write <= 3; write++ {
+			t.Run(fmt.Sprintf("%v at write %d", stall, write), func(t *testing.T) {
+				timeline.Run(t, func(w *sim.World) { stallAtWrite(w, stall, write) })
+			})
+		}
+	}
+}
+
+// stallAtWrite makes Redis hang just before A's nth write.
+func stallAtWrite(w *sim.World, stall time.Duration, n int) {
+	node := w.AddNode("Redis")
+	node.Set(refreshKey, "refresh 1", 0)
+	a := w.AddClient("A", node)
+	locker := watchdog.New(w.AddClient("A's lock", node).Redis())
+	a.PauseBefore(nthWrite(n))
+	a.Do(func() { _, _ = AccessToken(ctx, a.Redis(), locker, "shop", oneMinuteToken) })
+
+	node.Hang()
+	a.Resume()
+	w.AdvanceTo(stall)
+	node.Resume()
+	w.AdvanceTo(stall + time.Second)
+	assert.Equal(w, "refresh 2", node.Value(refreshKey))
+	if stall < 6*time.Second {
+		assert.Equal(w, "access 2", node.Value(accessKey), "a stall within the margin is harmless")
+	}
+	w.AdvanceTo(max(w.Now(), time.Minute))
+	assert.Empty(w, node.Value(accessKey))
+}
+
+// nthWrite matches a client's nth command other than GET.
+func nthWrite(n int) resp.Match {
+	return func(args []string) bool {
+		if resp.Name(args) != "GET" {
+			n--
+		}
+		return n == 0
+	}
+}
+
 // A failure to store the new tokens must be reported, because the old refresh token is spent.
 func TestAccessTokenIsNotStored(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
@@ -227,11 +355,11 @@ func TestAccessTokenLimitsAHungRefresh(t *testing.T) {
 	})
 }
 
-// The refresh loses its lock, and the user logs out or in before one of its two writes.
+// The refresh loses its lock, and the user logs out or in before one of its three writes.
 func TestAccessTokenKeepsAChangeOfLogin(t *testing.T) {
 	for name, login := range map[string]string{"logout": "", "login": "another login"} {
 		for _, rotated := range []string{"refresh 2", ""} {
-			for write := 1; write <= 2; write++ {
+			for write := 1; write <= 3; write++ {
 				title := fmt.Sprintf("%s before write %d of %q", name, write, rotated)
 				t.Run(title, func(t *testing.T) {
 					timeline.Run(t, func(w *sim.World) { changeLogin(w, login, rotated, write) })
@@ -247,12 +375,7 @@ func changeLogin(w *sim.World, login, rotated string, n int) {
 	node.Set(refreshKey, "refresh 1", 0)
 	a := w.AddClient("A", node)
 	locker := watchdog.New(w.AddClient("A's lock", node).Redis())
-	a.PauseBefore(func(args []string) bool {
-		if resp.Name(args) != "GET" {
-			n--
-		}
-		return n == 0
-	})
+	a.PauseBefore(nthWrite(n))
 	refresh := func(context.Context, string) (Tokens, error) {
 		return Tokens{Access: "access 2", Refresh: rotated, Lasts: time.Hour}, nil
 	}
