@@ -29,7 +29,8 @@ func TestShip(t *testing.T) {
 	for range 10 {
 		clients.Go(func() {
 			work := func(ctx context.Context) error { return ship(ctx, db) }
-			assert.NoError(t, withOrderLock(ctx, lock.New(rdb), work))
+			_, err := withOrderLock(ctx, lock.New(rdb), work)
+			assert.NoError(t, err)
 		})
 	}
 	clients.Wait()

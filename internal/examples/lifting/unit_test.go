@@ -25,18 +25,19 @@ func newTestLocker(t *testing.T) (*lock.Locker, *miniredis.Miniredis) {
 func TestOrderIsLockedDuringWork(t *testing.T) {
 	locker, server := newTestLocker(t)
 	var rivalErr error
-	err := withOrderLock(t.Context(), locker, func(ctx context.Context) error {
+	finished, err := withOrderLock(t.Context(), locker, func(ctx context.Context) error {
 		_, rivalErr = locker.TryLock(ctx, "order:1", time.Minute)
 		return nil
 	})
 	require.NoError(t, err)
+	require.True(t, finished)
 	require.ErrorIs(t, rivalErr, lock.ErrNotAcquired)
 	require.False(t, server.Exists("lock:order:1"))
 }
 
 func TestOrderStopsWhenLockIsLost(t *testing.T) {
 	locker, server := newTestLocker(t)
-	err := withOrderLock(t.Context(), locker, func(ctx context.Context) error {
+	finished, err := withOrderLock(t.Context(), locker, func(ctx context.Context) error {
 		server.Del("lock:order:1") // as an eviction or a failover would
 		select {
 		case <-ctx.Done():
@@ -47,14 +48,16 @@ func TestOrderStopsWhenLockIsLost(t *testing.T) {
 	})
 	require.ErrorIs(t, err, lock.ErrLockLost)
 	require.ErrorIs(t, err, errOverlap)
+	require.False(t, finished)
 }
 
 func TestOrderIsSkippedWhenRedisFails(t *testing.T) {
 	locker, server := newTestLocker(t)
 	server.SetError("ERR injected")
-	err := withOrderLock(t.Context(), locker, func(context.Context) error {
+	finished, err := withOrderLock(t.Context(), locker, func(context.Context) error {
 		t.Error("the work ran without the lock")
 		return nil
 	})
 	require.ErrorContains(t, err, "injected")
+	require.False(t, finished)
 }

@@ -17,30 +17,31 @@ var errBusy = errors.New("the order is being processed, try again later")
 
 var errOverlap = errors.New("another client may have processed the order concurrently")
 
-// withOrderLock runs work under an order's lock, and translates the result for the application.
+// withOrderLock runs work under an order's lock, and reports whether the work finished. If it did,
+// err is nil or matches errOverlap.
 func withOrderLock(
 	ctx context.Context, locker *lock.Locker, work func(context.Context) error,
-) error {
-	var started, succeeded bool
-	err := locker.Do(ctx, "order:1", 30*time.Second, func(ctx context.Context) error {
+) (finished bool, err error) {
+	var started bool
+	err = locker.Do(ctx, "order:1", 30*time.Second, func(ctx context.Context) error {
 		started = true
 		err := work(ctx)
-		succeeded = err == nil
+		finished = err == nil
 		return err
 	})
 	switch {
 	case errors.Is(err, lock.ErrLockLost), errors.Is(err, lock.ErrNotHeld):
-		return fmt.Errorf("%w: %w", errOverlap, err)
-	case succeeded && errors.Is(err, lock.ErrReleaseUnconfirmed):
+		return finished, fmt.Errorf("%w: %w", errOverlap, err)
+	case finished && errors.Is(err, lock.ErrReleaseUnconfirmed):
 		slog.Warn("the work is done, but the lock may have been lost", "error", err)
-		return nil
-	case succeeded && err != nil:
+		return true, nil
+	case finished && err != nil:
 		slog.Warn("release failed, the lock will expire", "error", err)
-		return nil
+		return true, nil
 	case !started && errors.Is(err, lock.ErrNotAcquired):
-		return fmt.Errorf("%w: %w", errBusy, err)
+		return false, fmt.Errorf("%w: %w", errBusy, err)
 	default:
-		return err // nil, the work's own error, or a Redis failure before the work started
+		return finished, err // nil, the work's error, or a Redis failure before the work started
 	}
 }
 

@@ -47,18 +47,21 @@ func TestOrderLockTranslatesErrors(t *testing.T) {
 				if tt.before != nil {
 					tt.before(n)
 				}
+				work := func(context.Context) error {
+					if tt.during != nil {
+						tt.during(n)
+					}
+					return tt.workErr
+				}
+				var finished bool
 				var err error
 				a.Do(func() {
 					ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 					defer cancel()
-					err = withOrderLock(ctx, lock.New(a.Redis()), func(context.Context) error {
-						if tt.during != nil {
-							tt.during(n)
-						}
-						return tt.workErr
-					})
+					finished, err = withOrderLock(ctx, lock.New(a.Redis()), work)
 				})
 				w.AdvanceTo(2 * time.Minute)
+				require.Equal(t, tt.wantOK, finished)
 				require.Equal(t, tt.wantOK, err == nil)
 				if tt.want != nil {
 					require.ErrorIs(t, err, tt.want)
@@ -70,13 +73,47 @@ func TestOrderLockTranslatesErrors(t *testing.T) {
 	}
 }
 
+func TestOrderLockReportsWhetherTheWorkFinishedAfterALoss(t *testing.T) {
+	tests := map[string]struct {
+		work         workFunc
+		wantFinished bool
+	}{
+		"the release finds the loss": {workFor(time.Second), true},
+		"the work is cancelled":      {workFor(time.Minute), false},
+		"the work commits although it is cancelled": {
+			func(ctx context.Context) error {
+				<-ctx.Done()
+				return nil
+			},
+			true,
+		},
+	}
+	for name, tt := range tests {
+		t.Run(name, func(t *testing.T) {
+			timeline.Run(t, func(w *sim.World) {
+				n := w.AddNode("Redis")
+				locker := lock.New(w.AddClient("A", n).Redis())
+				work := func(ctx context.Context) error {
+					n.Delete("lock:order:1")
+					return tt.work(ctx)
+				}
+				finished, err := withOrderLock(context.Background(), locker, work)
+				require.ErrorIs(t, err, errOverlap)
+				require.Equal(t, tt.wantFinished, finished)
+			})
+		})
+	}
+}
+
 // A caller that got an error would repeat work that is complete.
 func TestOrderLockSucceedsAfterAnUnconfirmedRelease(t *testing.T) {
 	history := timeline.Run(t, func(w *sim.World) {
 		a := w.AddClient("A", w.AddNode("Redis"))
 		a.LoseReply(resp.Releases, 1)
 		work := func(context.Context) error { return nil }
-		require.NoError(t, withOrderLock(context.Background(), lock.New(a.Redis()), work))
+		finished, err := withOrderLock(context.Background(), lock.New(a.Redis()), work)
+		require.NoError(t, err)
+		require.True(t, finished)
 	})
 	require.Len(t, history.Times("release", "0"), 1, "the retry finds no key")
 }
