@@ -23,7 +23,6 @@ type command struct {
 	name      string
 	variables string // those that it accepts, separated by spaces
 	summary   string
-	openRepo  func() (*repo.Repo, error)
 	run       func(r *repo.Repo, args arguments) error
 }
 
@@ -31,25 +30,24 @@ const copyVariables = "CH DEST PKG WITH KEY_PREFIX FORCE"
 
 // commands lists what this program can do. Most make targets call the command of the same name.
 var commands = []command{
-	{"exercise", "CH FORCE", "write a chapter's fix yourself (CH=01)", checkoutOrCopy, startExercise},
-	{"try", "CH", "test your solution to an exercise (CH=01)", checkout, trySolution},
-	{"solution", "CH", "compare your solution with the reference (CH=01)", checkout, compareSolution},
-	{"diff", "CH", "show what a chapter changes in the lock (CH=03)", checkout, showDiff},
-	{"tour", "CH", "print the chapters' timelines (or only CH=03)", anySource, showTour},
-	{"story", "CH", `run a chapter's tests (CH=03); "03" does the same`, checkout, runScenarios},
-	{"break", "CH", "run its scenarios with the previous lock (CH=03)", checkout, runPreviousLock},
-	{"mutate", "CH N", "watch tests catch bugs in a lock (CH=03 N=1)", checkout, mutate},
-	{"explore", "", "find each lock's shortest unsafe interleaving", checkout, explore},
-	{"copy", copyVariables, "copy a lock.go (CH=04 DEST=../shop/lock PKG=lock)", anySource, copyLock},
-	{"lift", copyVariables, "copy a production lock instead", anySource, liftLock},
-	{"test", "", "print the go command that runs all tests", checkout, suggestTest},
-	{"play", "CH", "print the go command that starts the game", checkout, suggestPlay},
-	{"run", "CH ADDRS TTL", "print the go command that holds a lock (CH=04)", checkout, suggestRun},
-	{"demo", "", "print the go command that starts the demo", checkout, suggestDemo},
-	{"copyrepo", "", `copy this repository; a bare "copy" does the same`, anySource, copyRepo},
-	{"pages", "", "rewrite the generated blocks (PAGE...); the default", checkout, updatePages},
-	{"-check", "", "report outdated blocks and broken references (PAGE...)", checkout, checkPages},
-	{"exercises", "CH", "check the exercises themselves", checkout, checkExercises},
+	{"exercise", "CH FORCE", "write a chapter's fix yourself (CH=01)", startExercise},
+	{"try", "CH", "test your solution to an exercise (CH=01)", trySolution},
+	{"solution", "CH", "compare your solution with the reference (CH=01)", compareSolution},
+	{"diff", "CH", "show what a chapter changes in the lock (CH=03)", showDiff},
+	{"tour", "CH", "print the chapters' timelines (or only CH=03)", showTour},
+	{"story", "CH", `run a chapter's tests (CH=03); "03" does the same`, runScenarios},
+	{"break", "CH", "run its scenarios with the previous lock (CH=03)", runPreviousLock},
+	{"mutate", "CH N", "watch tests catch bugs in a lock (CH=03 N=1)", mutate},
+	{"explore", "", "find each lock's shortest unsafe interleaving", explore},
+	{"copy", copyVariables, "copy a lock.go (CH=04 DEST=../shop/lock PKG=lock)", copyLock},
+	{"lift", copyVariables, "copy a production lock instead", liftLock},
+	{"test", "", "print the go command that runs all tests", suggestTest},
+	{"play", "CH", "print the go command that starts the game", suggestPlay},
+	{"run", "CH ADDRS TTL", "print the go command that holds a lock (CH=04)", suggestRun},
+	{"demo", "", "print the go command that starts the demo", suggestDemo},
+	{"pages", "", "rewrite the generated blocks (PAGE...); the default", updatePages},
+	{"-check", "", "report outdated blocks and broken references (PAGE...)", checkPages},
+	{"exercises", "CH", "check the exercises themselves", checkExercises},
 }
 
 func updatePages(r *repo.Repo, args arguments) error {
@@ -152,13 +150,6 @@ func compareSolution(r *repo.Repo, args arguments) error {
 
 func checkExercises(r *repo.Repo, args arguments) error {
 	return exercise.CheckJudges(r, args.chapters(), os.Stdout)
-}
-
-func copyRepo(r *repo.Repo, _ arguments) error {
-	if _, err := copyAndAnnounce(r); err != nil {
-		return fmt.Errorf("%w\nTo copy a lock: make copy CH=04 DEST=../shop/lock PKG=lock", err)
-	}
-	return nil
 }
 
 func copyLock(r *repo.Repo, args arguments) error {

@@ -41,9 +41,6 @@ func testWith(r *repo.Repo, changed gosource.Files, selection []string) (gotest.
 		return gotest.Result{}, err
 	}
 	if !result.Started() {
-		if repo.InModuleCache(r.Root) {
-			return gotest.Result{}, repo.NeedsCheckoutError()
-		}
 		return gotest.Result{}, fmt.Errorf("go test did not start:\n%s", result.Output)
 	}
 	result.Output = strings.ReplaceAll(result.Output, dir+string(filepath.Separator), "")

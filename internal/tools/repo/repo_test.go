@@ -46,19 +46,3 @@ func TestLineageMatchesTheChapters(t *testing.T) {
 		assert.DirExists(t, r.Path(d.Base))
 	}
 }
-
-func TestCopy(t *testing.T) {
-	r := repotest.New(t, nil)
-	t.Chdir(t.TempDir())
-	copied, err := r.Copy()
-	require.NoError(t, err)
-	assert.Equal(t, r.Chapters, copied.Chapters)
-	assert.NoError(t, gosource.Files{"01-one/lock.go": "edited"}.Write(copied.Root))
-
-	_, err = r.Copy()
-	assert.ErrorContains(t, err, "already exists")
-
-	t.Chdir(r.Root)
-	_, err = r.Copy()
-	assert.ErrorContains(t, err, "already a writable copy", "must not copy into itself")
-}
