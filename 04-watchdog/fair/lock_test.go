@@ -98,9 +98,9 @@ func TestQueuesNeverCollide(t *testing.T) {
 	for _, prefix := range []string{"lock:", ""} {
 		locker := suite.NewLocker(t, client, fair.WithKeyPrefix(prefix), fair.WithBackoff(ttl, ttl))
 		for _, name := range []string{"a", "{a}", "{a}a", "{}a", "a}"} {
-			lock, err := locker.TryLock(t.Context(), name, ttl)
+			held, err := locker.TryLock(t.Context(), name, ttl)
 			require.NoError(t, err, "%q is blocked by another lock's queue", prefix+name)
-			t.Cleanup(func() { assert.NoError(t, lock.Unlock(context.Background())) })
+			t.Cleanup(func() { assert.NoError(t, held.Unlock(context.Background())) })
 
 			startWaiter(t, locker, name)
 			queued++
@@ -118,9 +118,9 @@ func TestQueueKeysAreReserved(t *testing.T) {
 	}
 	assert.Zero(t, server.CommandCount())
 
-	lock, err := locker.TryLock(t.Context(), "queue:a", ttl)
+	held, err := locker.TryLock(t.Context(), "queue:a", ttl)
 	require.NoError(t, err, "without a hash tag, no queue has that key")
-	assert.NoError(t, lock.Unlock(t.Context()))
+	assert.NoError(t, held.Unlock(t.Context()))
 }
 
 // startWaiter starts a goroutine that waits for the lock and then holds it, until stop is called

@@ -79,8 +79,8 @@ func TestFenceIncreasesAfterDataLoss(t *testing.T) {
 func TestFenceIsHighestCounterOfQuorum(t *testing.T) {
 	servers, clients := startDivergedNodes(t)
 
-	lock := suite.MustLock(t, suite.NewQuorumLocker(t, clients))
-	assert.Equal(t, base+42, lock.Fence())
+	held := suite.MustLock(t, suite.NewQuorumLocker(t, clients))
+	assert.Equal(t, base+42, held.Fence())
 	assertCounter(t, servers[0], base+42)
 	assertCounter(t, servers[1], base+42)
 }
@@ -110,10 +110,10 @@ func TestFenceCountersNeverCollide(t *testing.T) {
 		locker := suite.NewLocker(t, client, failover.WithKeyPrefix(prefix))
 		for _, name := range []string{"a", "{a}", "{a}a", "{}a", "a}"} {
 			assert.False(t, server.Exists(locker.CounterKey(name)), "prefix %q, name %q", prefix, name)
-			lock, err := locker.TryLock(t.Context(), name, ttl)
+			held, err := locker.TryLock(t.Context(), name, ttl)
 			require.NoError(t, err)
-			server.CheckGet(t, locker.CounterKey(name), fmt.Sprint(lock.Fence()))
-			require.NoError(t, lock.Unlock(t.Context()))
+			server.CheckGet(t, locker.CounterKey(name), fmt.Sprint(held.Fence()))
+			require.NoError(t, held.Unlock(t.Context()))
 		}
 	}
 }
@@ -124,9 +124,9 @@ func TestCounterKeysAreReserved(t *testing.T) {
 	_, err := locker.TryLock(t.Context(), locker.CounterKey("a"), ttl)
 	assert.ErrorContains(t, err, "reserved")
 
-	lock, err := locker.TryLock(t.Context(), "fence:a", ttl)
+	held, err := locker.TryLock(t.Context(), "fence:a", ttl)
 	require.NoError(t, err, "without a hash tag, no counter has that key")
-	assert.NoError(t, lock.Unlock(t.Context()))
+	assert.NoError(t, held.Unlock(t.Context()))
 }
 
 func TestGuardRejectsLowerTokens(t *testing.T) {

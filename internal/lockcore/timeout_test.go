@@ -13,7 +13,6 @@ import (
 
 // A deadline has passed as soon as either clock says so. A retried release that finds another
 // holder after a suspend of the machine therefore reports the loss.
-// Covers R4 in docs/faults.md.
 func TestDeadlinePassesOnEitherClock(t *testing.T) {
 	soon := time.Now().Add(time.Minute)
 	afterSuspend := shiftWallClock(soon, -time.Hour)

@@ -107,6 +107,16 @@ func (s Suite[K, L, O]) newRejectsInvalidNodes(t *testing.T) {
 	}
 }
 
+// StartNodes is like StartRedis, for n independent servers.
+func StartNodes(t *testing.T, n int) ([]*miniredis.Miniredis, []redis.UniversalClient) {
+	servers := make([]*miniredis.Miniredis, n)
+	clients := make([]redis.UniversalClient, n)
+	for i := range n {
+		servers[i], clients[i] = StartRedis(t)
+	}
+	return servers, clients
+}
+
 // AwaitKey waits until every server has the key. TryLock returns as soon as a majority does.
 func AwaitKey(t *testing.T, servers []*miniredis.Miniredis) {
 	t.Helper()

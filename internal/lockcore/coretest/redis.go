@@ -24,16 +24,6 @@ func Connect(t *testing.T, server *miniredis.Miniredis) *redis.Client {
 	return client
 }
 
-// StartNodes is like StartRedis, for n independent servers.
-func StartNodes(t *testing.T, n int) ([]*miniredis.Miniredis, []redis.UniversalClient) {
-	servers := make([]*miniredis.Miniredis, n)
-	clients := make([]redis.UniversalClient, n)
-	for i := range n {
-		servers[i], clients[i] = StartRedis(t)
-	}
-	return servers, clients
-}
-
 // Intercept runs fn in place of the client's next command of the given name. fn calls send to
 // execute the command. The test fails if the command never comes, because a fault that was not
 // injected proves nothing.

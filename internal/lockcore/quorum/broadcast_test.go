@@ -13,7 +13,6 @@ import (
 
 // Each node executes a lease's operations in order, so a release cannot overtake a slow acquire.
 // Each node reports once per round, even after the round is decided.
-// Covers Q4 in docs/faults.md.
 func TestBroadcastKeepsOrderPerNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := Nodes{newNode(nil), newNode(nil), newNode(nil)}

@@ -78,7 +78,6 @@ func TestTallyUnconfirmedRelease(t *testing.T) {
 }
 
 // The lock is valid for as long as a quorum is: with three nodes, until the second deadline.
-// Covers Q1 in docs/faults.md.
 func TestQuorumValidity(t *testing.T) {
 	now := time.Now()
 	opts := lockcore.DefaultOptions()

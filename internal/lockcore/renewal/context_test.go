@@ -34,7 +34,6 @@ func newTestContext(t *testing.T) *leaseContext {
 }
 
 // After a pause, the holder's first look at its context reveals the loss.
-// Covers W8 in docs/faults.md.
 func TestContextReportsLossAfterPause(t *testing.T) {
 	checks := map[string]func(context.Context) bool{
 		"Err": func(ctx context.Context) bool { return ctx.Err() != nil },

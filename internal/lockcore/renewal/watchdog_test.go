@@ -13,7 +13,6 @@ import (
 	"example.com/redislock/internal/lockcore"
 )
 
-// The contract checks the other defaults in docs/production.md.
 func TestDocumentedDefaults(t *testing.T) {
 	opts := DefaultOptions()
 	assert.Equal(t, 10*time.Millisecond, opts.MinBackoff)
@@ -41,7 +40,6 @@ func TestRenewalDelay(t *testing.T) {
 }
 
 // The watchdog stops when the lock is lost, and Do reports a loss that no timer has seen yet.
-// Covers W1 in docs/faults.md.
 func TestLossStopsWatchdogAndFailsDo(t *testing.T) {
 	server := miniredis.RunT(t)
 	rdb := redis.NewClient(&redis.Options{Addr: server.Addr()})

@@ -1,12 +1,14 @@
 package copylock
 
 import (
+	"cmp"
 	"fmt"
 	"go/format"
 	"go/token"
 	"os"
 	"path"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"example.com/redislock/internal/tools/gosource"
@@ -31,7 +33,11 @@ type bundle struct {
 }
 
 // newBundle adds the licence to code from dir, marks each file's origin and renames the package.
-func newBundle(r *repo.Repo, dir string, code gosource.Files, packageName string) (*bundle, error) {
+func newBundle(
+	r *repo.Repo, dir string, code gosource.Files, dest destination, opts Options,
+) (*bundle, error) {
+	oldName := gosource.PackageName(code["lock.go"])
+	packageName := cmp.Or(opts.Package, dest.packageName(), oldName)
 	if !token.IsIdentifier(packageName) || packageName == "_" ||
 		strings.HasSuffix(packageName, "_test") {
 		return nil, fmt.Errorf("%q is not a valid package name", packageName)
@@ -45,12 +51,31 @@ func newBundle(r *repo.Repo, dir string, code gosource.Files, packageName string
 	for name, text := range code {
 		files[name] = header + renamePackage(text, packageName)
 	}
-	return &bundle{files: files, sourceDir: dir, packageName: packageName}, nil
+	b := &bundle{files: files, sourceDir: dir, packageName: packageName}
+	b.importAsLock(oldName, dest.importPath())
+	return b, nil
+}
+
+// importAsLock makes the tests import the copy, and call it lock. The package's own name could be
+// shadowed by one of their variables, such as lease.
+func (b *bundle) importAsLock(oldName, importPath string) {
+	oldPath := strconv.Quote(repo.ModulePath + "/" + b.sourceDir)
+	newSpec := strconv.Quote(importPath)
+	if b.packageName != "lock" || path.Base(importPath) != "lock" {
+		newSpec = "lock " + newSpec
+	}
+	imports := strings.NewReplacer(oldName+" "+oldPath, newSpec, oldPath, newSpec)
+	qualifier := regexp.MustCompile(`\b` + oldName + `\.([A-Z])`)
+	for name, text := range b.files {
+		if strings.HasSuffix(name, "_test.go") {
+			b.files[name] = imports.Replace(qualifier.ReplaceAllString(text, "lock.$1"))
+		}
+	}
 }
 
 // isCode reports whether name is a Go file, but neither a test nor part of the shared test suite.
 func isCode(name string) bool {
-	isTest := strings.HasSuffix(name, "_test.go") || path.Dir(name) == repo.CoreDir+"/coretest"
+	isTest := strings.HasSuffix(name, "_test.go") || path.Dir(name) == suiteDir
 	return path.Ext(name) == ".go" && !isTest
 }
 

@@ -1,13 +1,9 @@
 package copylock
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"path"
-	"regexp"
-	"strconv"
 	"strings"
 
 	"example.com/redislock/internal/tools/gosource"
@@ -70,17 +66,13 @@ func lockGoBundle(r *repo.Repo, dir string, dest destination, opts Options) (*bu
 		if err != nil {
 			return nil, err
 		}
+		if !isCode(name) {
+			text = needsSynctest + text
+		}
 		code[name] = courseRemarks.Replace(text)
 	}
-	oldName := gosource.PackageName(code["lock.go"])
-	newName := cmp.Or(opts.Package, dest.packageName(), oldName)
-	for name, text := range code {
-		if !isCode(name) {
-			code[name] = needsSynctest + importAsLock(text, oldName, newName, dest.importPath())
-		}
-	}
 
-	b, err := newBundle(r, dir, code, newName)
+	b, err := newBundle(r, dir, code, dest, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -107,14 +99,3 @@ var courseRemarks = strings.NewReplacer(
 
 // needsSynctest lets a test use testing/synctest in a module whose go line is 1.24.
 const needsSynctest = "//go:build go1.25\n\n"
-
-// importAsLock makes a test import the copy, and call it lock. The package's own name could be
-// shadowed by one of the test's variables, such as lease.
-func importAsLock(test, oldName, newName, importPath string) string {
-	test = regexp.MustCompile(`\b`+oldName+`\.([A-Z])`).ReplaceAllString(test, "lock.$1")
-	spec := strconv.Quote(importPath)
-	if newName != "lock" || path.Base(importPath) != "lock" {
-		spec = "lock " + spec
-	}
-	return regexp.MustCompile(`(?m)^\t`+oldName+` ".*"$`).ReplaceAllLiteralString(test, "\t"+spec)
-}

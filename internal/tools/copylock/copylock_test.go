@@ -100,7 +100,7 @@ func TestFirstCopy(t *testing.T) {
 		"See LICENSE.redislock.\n\n"+
 		"// Package mine is a lock.\npackage mine\n\nfunc New(nodes []int) {}\n", f.read("lock.go"))
 	assert.Contains(t, f.read("lock_test.go"),
-		"package mine_test\n\nimport three \"example.com/shop/internal/lock\"\n")
+		"package mine_test\n\nimport lock \"example.com/shop/internal/lock\"\n")
 	assert.Contains(t, f.read("smoke_test.go"), "New(nodes)")
 	assert.Contains(t, f.read("smoke_test.go"), "\topts.DialerRetries = 7\n")
 	assert.NoFileExists(t, f.path("scenarios_test.go"))

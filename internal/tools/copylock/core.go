@@ -14,6 +14,15 @@ import (
 var coreImport = regexp.MustCompile(
 	`"` + regexp.QuoteMeta(repo.ModulePath) + `/(` + repo.CoreDir + `[\w/]*)"`)
 
+// suiteDir holds the tests that the production locks share.
+const suiteDir = repo.CoreDir + "/coretest"
+
+// optionalSuites names the package that each of these files tests.
+var optionalSuites = map[string]string{
+	suiteDir + "/watchdog.go": repo.CoreDir + "/renewal",
+	suiteDir + "/quorum.go":   repo.CoreDir + "/quorum",
+}
+
 // addCore adds the shared packages that the lock and its tests import, with their own tests. Each
 // copy of a lock gets its own, in the same directory below DEST as in this repository.
 func (b *bundle) addCore(r *repo.Repo, dest destination) error {
@@ -36,6 +45,11 @@ func (b *bundle) addCore(r *repo.Repo, dest destination) error {
 		missing = append(missing, importedDirs(files)...)
 	}
 
+	for suite, tested := range optionalSuites {
+		if !slices.Contains(added, tested) {
+			delete(b.files, suite)
+		}
+	}
 	for name, text := range b.files {
 		b.files[name] = coreImport.ReplaceAllString(text, `"`+dest.importPath()+`/$1"`)
 	}
