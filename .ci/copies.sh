@@ -130,11 +130,11 @@ test_lifted_locks() {
 test_lifted_lock() (
   module=$(new_module "$oldest_go" "${@:3}")
   make lift CH="$1" DEST="$module/lock" PKG=lock WITH="$2"
-  if make lift CH="$1" DEST="$module/lock" PKG=lock 2>"$scratch/errors"; then
+  if make lift CH="$1" DEST="$module/lock" PKG=other 2>"$scratch/errors"; then
     echo 'make lift overwrote existing files'
     return 1
   fi
-  grep 'These files already exist' "$scratch/errors"
+  grep 'This is a preview' "$scratch/errors"
 
   case $1 in
     06 | 07) REDIS_ADDR=$(IFS=, && echo "${redis_addrs[*]}") ;;
@@ -159,12 +159,16 @@ test_lifted_lock() (
   [ "$passes" -gt 1 ]
 )
 
-# A service that was lifted from a release, and given another prefix by hand, must exclude its old
-# build after an update. Its audit must find its lock.
-test_update_keeps_keys() (
-  release=23bf499e
-  if ! git cat-file -e "$release"; then
-    echo "skipped: $release is not in the git history"
+test_update_keeps_keys() {
+  test_update_from 23bf499e options.go 'records no release'
+  test_update_from 46834770 internal/lockcore/options.go 'has release 1 '
+}
+
+# test_update_from COMMIT PREFIX_FILE PREVIEW lifts a lock from a release, and edits its prefix. The
+# updated service must exclude its old build, and its audit must find its lock.
+test_update_from() (
+  if ! git cat-file -e "$1"; then
+    echo "skipped: $1 is not in the git history"
     [ "${REDISLOCK_REQUIRE_HISTORY:-}" != 1 ]
     return
   fi
@@ -174,16 +178,24 @@ test_update_keeps_keys() (
   export REDIS_ADDR
   module=$(new_module 1.26)
   cp internal/tools/copylock/testdata/service.go "$module"
+  lift=(lift CH=04 DEST="$module/lock" PKG=lock WITH=monitor)
 
-  git archive --prefix=release/ "$release" | tar -x -C "$scratch"
-  make -C "$scratch/release" lift CH=04 DEST="$module/lock" PKG=lock
-  sed -i 's/keyPrefix:  "lock:"/keyPrefix:  "shop:"/' "$module/lock/options.go"
+  git archive --prefix="$1/" "$1" | tar -x -C "$scratch"
+  make -C "$scratch/$1" "${lift[@]}"
+  sed -i '/[kK]eyPrefix: /s/"lock:"/"shop:"/' "$module/lock/$2"
   go mod tidy -C "$module"
   go build -C "$module" -o old
 
-  make lift CH=04 DEST="$module/lock" WITH=monitor FORCE=1
+  if make "${lift[@]}" 2>"$scratch/errors"; then
+    echo 'make lift updated a copy without FORCE=1'
+    return 1
+  fi
+  grep "$3" "$scratch/errors"
+  make "${lift[@]}" FORCE=1
+  go mod tidy -C "$module"
+  make "${lift[@]}" | grep 'is up to date'
+
   cd "$module"
-  go mod tidy
   go build -o new
   go build -o audit ./lock/monitor/audit
   [ "$(./old ./new echo acquired)" = busy ]

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"go/format"
 	"go/token"
-	"os"
 	"path"
 	"regexp"
 	"strconv"
@@ -25,6 +24,8 @@ type bundle struct {
 	files        gosource.Files
 	target       string // of make: "copy" or "lift"
 	sourceDir    string // "04-watchdog/production"
+	changelog    changelog
+	commit       string
 	packageName  string
 	dependencies []dependency
 	withMonitor  bool
@@ -46,12 +47,17 @@ func newBundle(
 	if err != nil {
 		return nil, err
 	}
-	files := gosource.Files{licenseFile: license}
-	header := "// " + origin(r, dir, code.Names()) + "\n\n"
-	for name, text := range code {
-		files[name] = header + renamePackage(text, packageName)
+	changelog, err := readChangelog(r)
+	if err != nil {
+		return nil, err
 	}
-	b := &bundle{files: files, sourceDir: dir, packageName: packageName}
+	files := gosource.Files{licenseFile: license}
+	for name, text := range code {
+		files[name] = withOrigin(renamePackage(text, packageName))
+	}
+	b := &bundle{
+		files: files, sourceDir: dir, changelog: changelog, commit: commit(r), packageName: packageName,
+	}
 	b.importAsLock(oldName, dest.importPath())
 	return b, nil
 }
@@ -118,27 +124,11 @@ func (b *bundle) gofmt() error {
 	return nil
 }
 
-const originPrefix = "Copied from " + repo.ModulePath
+// origin marks each copied file. It names no release or commit, so that an update changes only the
+// files whose contents differ.
+const origin = "Copied from " + repo.ModulePath + ". See " + manifestFile + " and " + licenseFile + "."
 
-// origin returns a line that says where the named files of dir came from.
-func origin(r *repo.Repo, dir string, names []string) string {
-	return fmt.Sprintf("%s/%s, commit %s. See %s.",
-		originPrefix, dir, commit(r, dir, names), licenseFile)
-}
+// originLine also matches the line of release 1, which has a commit.
+var originLine = regexp.MustCompile(`Copied from .* ` + regexp.QuoteMeta(licenseFile) + `\..*`)
 
-// commit returns the current commit, and notes whether any of the named files differs from it.
-func commit(r *repo.Repo, dir string, names []string) string {
-	if !exists(r.Path(".git")) {
-		return "unknown" // A downloaded archive may lie inside another repository.
-	}
-	head, status, err := r.Exec(os.Environ(), "git", "rev-parse", "--short", "HEAD")
-	if err != nil || status != 0 {
-		return "unknown"
-	}
-	head = strings.TrimSpace(head)
-	args := append([]string{"-C", dir, "status", "--porcelain", "--"}, names...)
-	if changes, _, _ := r.Exec(os.Environ(), "git", args...); changes != "" {
-		return head + " with changes"
-	}
-	return head
-}
+func withOrigin(code string) string { return "// " + origin + "\n\n" + code }

@@ -12,6 +12,7 @@ func TestRefusalEndsWithTheCommandThatWorks(t *testing.T) {
 	f := newFixture(t)
 	opts := Options{Package: "mine", With: "monitor", KeyPrefix: new("{a b}:")}
 	f.mustLift(opts)
+	f.addSection("Release 3")
 	_, err := f.lift(opts)
 	assert.ErrorContains(t, err,
 		"\n  make lift CH=03 DEST="+quote(f.dest)+` PKG=mine WITH=monitor FORCE=1 KEY_PREFIX="{a b}:"`)

@@ -31,7 +31,7 @@ func (p *plan) conflictsIn(dir string) (found, conflicting []string) {
 		}
 	}
 	files := p.dest.goFiles(dir)
-	for _, name := range p.existing {
+	for name := range p.existing {
 		delete(files, name)
 	}
 

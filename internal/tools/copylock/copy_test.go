@@ -71,7 +71,7 @@ require github.com/alicebob/miniredis/v2 v2.14.1
 require github.com/stretchr/testify v1.8.4
 `)
 	out := f.mustCopy(Options{})
-	assert.Contains(t, out, `Changed your go.mod:
+	assert.Contains(t, out, `Changes to your go.mod:
   upgraded github.com/alicebob/miniredis/v2 v2.14.1 => v2.17.0 (tests only)
   raised the go line to 1.24, which affects the whole module: run all its tests
 

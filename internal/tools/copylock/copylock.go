@@ -5,7 +5,6 @@
 package copylock
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 
@@ -19,7 +18,7 @@ type Options struct {
 	Package   string  // PKG: defaults to the package already in Dest, or else to the chapter's
 	With      string  // WITH: "monitor" or empty
 	KeyPrefix *string // KEY_PREFIX: nil if unset, because an empty prefix is valid
-	Force     bool    // FORCE=1: replace existing files, and copy despite conflicts
+	Force     bool    // FORCE=1: replace files, and copy despite conflicts; otherwise only preview
 }
 
 func rejectFlawed(ch repo.Chapter) error {
@@ -29,40 +28,24 @@ func rejectFlawed(ch repo.Chapter) error {
 	return nil
 }
 
-// deliver writes the bundle, updates go.mod, and prints what changed and what to do next.
+// deliver installs the bundle, and prints what changed and what to do next.
 func deliver(b *bundle, dest destination, opts Options, out io.Writer) error {
-	draft, err := newPlan(dest, b) // The prefix depends on the files that the bundle displaces.
+	p, err := newPlan(dest, b, opts.KeyPrefix)
 	if err != nil {
 		return err
 	}
-	earlier := findEarlierLock(draft)
-	prefix := cmp.Or(opts.KeyPrefix, earlier.prefix, new(defaultPrefix))
-	if err := b.setPrefix(*prefix); err != nil {
+	if err := refusal(p, opts); err != nil {
 		return err
 	}
-	if err := b.gofmt(); err != nil {
-		return err
-	}
-	p, err := newPlan(dest, b)
-	if err != nil {
-		return err
-	}
-	if err := refusal(p, earlier, opts); err != nil {
-		return err
+	if p.changesNothing() {
+		printUpToDate(out, p)
+		return nil
 	}
 	// The warnings come last, where they are seen, and even after a failure.
-	defer fmt.Fprint(out, keyWarning(earlier, b)+storageWarning(earlier, b))
-	if err := p.apply(); err != nil {
+	defer fmt.Fprint(out, p.warnings())
+	if err := p.install(); err != nil {
 		return err
 	}
-	printChanges(out, p)
-	fmt.Fprint(out, oldClientWarning(dest.goMod)) // before updateGoMod adds v9
-	changes, err := updateGoMod(dest, b.dependencies)
-	if err != nil {
-		return fmt.Errorf("the lock was copied, but go.mod was not updated: %w. "+
-			"Fix that, and repeat the command with FORCE=1", err)
-	}
-	printGoModChanges(out, dest, changes)
-	printNextSteps(out, dest, b)
+	printInstalled(out, p)
 	return nil
 }

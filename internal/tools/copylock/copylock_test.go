@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -34,6 +33,7 @@ func defaultOptions() any { return options{keyPrefix: "lock:", retries: 1} }
 func newFixture(t *testing.T) *fixture {
 	r := repotest.New(t, gosource.Files{
 		"LICENSE":          "MIT License\n",
+		"CHANGELOG.md":     miniatureChangelog,
 		"03-three/lock.go": "package three\n",
 		"03-three/production/lock.go": "// Package three is a lock.\npackage three\n\n" +
 			"func New(nodes []int) {}\n",
@@ -96,8 +96,8 @@ func TestFirstCopy(t *testing.T) {
 	f.write("LICENSE", "the user's licence")
 	out := f.mustLift(Options{Package: "mine"})
 
-	assert.Equal(t, "// Copied from example.com/redislock/03-three/production, commit unknown. "+
-		"See LICENSE.redislock.\n\n"+
+	assert.Equal(t, "// Copied from example.com/redislock. "+
+		"See redislock.sum and LICENSE.redislock.\n\n"+
 		"// Package mine is a lock.\npackage mine\n\nfunc New(nodes []int) {}\n", f.read("lock.go"))
 	assert.Contains(t, f.read("lock_test.go"),
 		"package mine_test\n\nimport lock \"example.com/shop/internal/lock\"\n")
@@ -164,26 +164,6 @@ func TestMonitorRefersToItsNewLocation(t *testing.T) {
 		assert.Contains(t, f.read("monitor/"+name), want)
 	}
 	assert.NoFileExists(t, f.path("monitor/hook_test.go"))
-}
-
-func TestCommitNotesUncommittedChanges(t *testing.T) {
-	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("git is not installed")
-	}
-	r := newFixture(t).repo
-	const config = "-c user.name=x -c user.email=x@example.com -c commit.gpgsign=false "
-	for _, command := range []string{"init", "add .", config + "commit -m x"} {
-		output, status, err := r.Exec(os.Environ(), "git", strings.Fields(command)...)
-		require.NoError(t, err)
-		require.Zero(t, status, output)
-	}
-	require.NoError(t, gosource.Files{"03-three/production/options.go": "edited"}.Write(r.Root))
-	const dir = "03-three/production"
-	assert.Regexp(t, `^[0-9a-f]+$`, commit(r, dir, []string{"lock.go"}))
-	assert.Regexp(t, `^[0-9a-f]+ with changes$`, commit(r, dir, []string{"options.go"}))
-
-	unzipped := &repo.Repo{Root: r.Path("03-three")}
-	assert.Equal(t, "unknown", commit(unzipped, ".", nil), "not the enclosing repository's commit")
 }
 
 func TestDestinationThatGoIgnoresIsRefused(t *testing.T) {

@@ -37,9 +37,8 @@ func (b *bundle) addCore(r *repo.Repo, dest destination) error {
 		if err != nil {
 			return err
 		}
-		header := "// " + origin(r, dir, files.Names()) + "\n\n"
 		for name, text := range files {
-			b.files[dir+"/"+name] = header + text
+			b.files[dir+"/"+name] = withOrigin(text)
 		}
 		added = append(added, dir)
 		missing = append(missing, importedDirs(files)...)

@@ -147,6 +147,7 @@ func TestAnotherEditedDefaultNeedsNoPrefix(t *testing.T) {
 	f := newRealFixture(t)
 	f.mustLift(Options{KeyPrefix: new("shop:")})
 	f.edit(coreOptions, "5 * time.Second", "9 * time.Second")
+	f.outdate(coreOptions)
 	out := f.mustLift(Options{Force: true})
 	f.assertPrefix("shop:", out)
 	assert.NotContains(t, out, "WARNING")

@@ -20,6 +20,7 @@ type destination struct {
 	moduleRoot string
 	relative   string // slash-separated, from moduleRoot: "internal/lock"
 	goMod      *modfile.File
+	copied     earlierManifest
 }
 
 func openDestination(r *repo.Repo, dir string) (destination, error) {
@@ -51,7 +52,8 @@ func openDestination(r *repo.Repo, dir string) (destination, error) {
 	if strings.HasPrefix(d.relative+"/", "vendor/") {
 		return destination{}, fmt.Errorf("go mod vendor would delete %s: name another directory", dir)
 	}
-	return d, nil
+	d.copied, err = readManifest(d.path(manifestFile))
+	return d, err
 }
 
 // ignoredPart returns the part of the destination's path that hides it from "./..." and from go mod

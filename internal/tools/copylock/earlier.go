@@ -3,7 +3,6 @@ package copylock
 import (
 	"maps"
 	"regexp"
-	"slices"
 	"strings"
 
 	"golang.org/x/mod/modfile"
@@ -13,53 +12,70 @@ import (
 
 // earlierLock is the lock that a copy succeeds. While both run, they must use the same keys.
 type earlierLock struct {
-	code   string  // what the copy displaces; empty for a first copy
-	prefix *string // nil if there is no such lock, or its prefix cannot be read
-	doubt  string  // why that prefix may not give the same keys; empty if it does
+	files      gosource.Files // the code that the copy displaces
+	prefix     *string        // nil if there is no such lock, or its prefix cannot be read
+	prefixFile string         // where the prefix was read; empty for a library's
+	doubt      string         // why that prefix may not give the same keys; empty if it does
 
-	library string // set instead of code if the module uses a library's lock
+	library string // set instead of files if the module uses a library's lock
+}
+
+// findEarlierLock examines the code that a plan would replace, or that conflicts with the copy.
+func findEarlierLock(p *plan) earlierLock {
+	e := earlierLock{files: p.displacedCode()}
+	if len(e.files) == 0 && !p.dest.copied.exists {
+		return otherLock(p.dest)
+	}
+	if prefix, file, ok := readPrefix(e.files); ok {
+		e.prefix, e.prefixFile = &prefix, file
+	} else if record := p.dest.copied.record; record != nil && len(p.editedFiles(e.files)) == 0 {
+		e.prefix, e.prefixFile = &record.prefix, manifestFile
+	} else {
+		e.doubt = "the key prefix of the code in DEST could not be read"
+	}
+	return e
+}
+
+func (p *plan) displacedCode() gosource.Files {
+	files := maps.Clone(p.existing)
+	for _, name := range p.conflicting {
+		files[name], _ = gosource.ReadText(p.dest.path(name)) // findConflicts has read it.
+	}
+	maps.DeleteFunc(files, func(name, text string) bool {
+		return !isLockCode(name) || isOnlyAnInterface(text)
+	})
+	return files
+}
+
+var (
+	interfaceType = regexp.MustCompile(`\binterface\s*\{`)
+	functionStart = regexp.MustCompile(`(?m)^func\b`)
+)
+
+// isOnlyAnInterface reports whether a file describes a lock, but cannot implement one.
+func isOnlyAnInterface(text string) bool {
+	return interfaceType.MatchString(text) && !functionStart.MatchString(text)
 }
 
 // productionMarker identifies a production lock.
 const productionMarker = `*Locker) TryLock(`
 
-// findEarlierLock examines the code that a plan would replace, or that conflicts with the copy.
-func findEarlierLock(p *plan) earlierLock {
-	displaced := slices.Concat(p.existing, p.conflicting)
-	if !slices.ContainsFunc(displaced, isLockCode) && !slices.Contains(displaced, manifestFile) {
-		return otherLock(p.dest)
-	}
-	files := p.dest.goFiles(".")
-	maps.DeleteFunc(files, func(name, _ string) bool { return !slices.Contains(displaced, name) })
-	for _, name := range p.existing {
-		if inCore(name) {
-			files[name], _ = gosource.ReadText(p.dest.path(name)) // newPlan has read it.
-		}
-	}
-	e := earlierLock{code: joinCode(files)}
-
-	edited := slices.Concat(p.toBackUp, p.conflicting)
-	edited = slices.DeleteFunc(edited, func(name string) bool { return !isLockCode(name) })
-	production := strings.Contains(e.code, productionMarker)
-	if p.record != nil && len(edited) == 0 {
-		e.prefix = &p.record.prefix
-		production = p.record.isProduction()
-	} else if prefix, ok := readPrefix(files); ok {
-		e.prefix = &prefix
-	}
-
-	suspects := p.editsThatMayChangeKeys(files, edited)
+// whyKeysMayDiffer returns "" if the same prefix gives the earlier lock and the bundle the same
+// keys. An edit counts even if it will stay, because the new code around it may bypass it.
+func (p *plan) whyKeysMayDiffer() string {
+	code, record := joinCode(p.earlier.files), p.dest.copied.record
+	production := strings.Contains(code, productionMarker) || record != nil && record.isProduction()
+	suspects := p.editsThatMayChangeKeys()
 	switch {
-	case e.prefix == nil:
-		e.doubt = "the key prefix of the code in DEST could not be read"
 	case len(suspects) > 0:
-		e.doubt = "the keys of your version of " + strings.Join(suspects, ", ") + " cannot be checked"
+		return "the keys of your version of " + strings.Join(suspects, ", ") + " cannot be checked"
 	case production && p.bundle.target == "copy":
-		e.doubt = "the callers of your production lock may pass WithKeyPrefix"
-	case !sameKeyDefinitions(e.code, joinCode(p.bundle.files)):
-		e.doubt = "the previous copy builds its keys differently"
+		return "the callers of your production lock may pass WithKeyPrefix"
+	case !sameKeyDefinitions(code, joinCode(p.bundle.files)):
+		return "the previous copy builds its keys differently"
+	default:
+		return ""
 	}
-	return e
 }
 
 // setIfMissing matches the command that a hand-written lock acquires with.

@@ -63,13 +63,19 @@ func TestEditThatMayChangeTheKeysNeedsAPrefix(t *testing.T) {
 		{"locker.go", "package ", "<<<<<<< HEAD\npackage ", "lock:"},
 		{"locker.go", "\nfunc New(", "\n<<<<<<< HEAD\nfunc New(", "lock:"},
 	} {
-		f := newCopy(t)
-		f.edit(tc.file, tc.from, tc.to)
-		f.assertNeedsPrefix("lift", Options{}, tc.suggested)
-		f.assertNeedsPrefix("lift", Options{Force: true}, tc.suggested)
+		for _, originalHasChanged := range []bool{false, true} {
+			f := newCopy(t)
+			f.edit(tc.file, tc.from, tc.to)
+			require.NoError(t, os.Remove(f.path("doc.go"))) // so that the update changes something
+			if originalHasChanged {
+				f.outdate(tc.file)
+			}
+			f.assertNeedsPrefix("lift", Options{}, tc.suggested)
+			f.assertNeedsPrefix("lift", Options{Force: true}, tc.suggested)
 
-		assert.Contains(t, f.mustLift(keepKeys), keysMayChange, tc)
-		assert.NotContains(t, f.mustLift(Options{Force: true}), "WARNING", tc)
+			assert.Contains(t, f.mustLift(keepKeys), keysMayChange, tc)
+			assert.NotContains(t, f.mustLift(Options{Force: true}), "WARNING", tc)
+		}
 	}
 }
 
@@ -80,10 +86,11 @@ func TestOtherEditsNeedNoPrefix(t *testing.T) {
 	f.edit("lock.go", "\nfunc TryLock(", "\n//nolint:gosec // This key is no secret.\nfunc TryLock(")
 	f.edit("lock.go", "+name, rand.Text()", "+name,\n\t\trand.Text() // the name's key")
 	f.write("lock.go", f.read("lock.go")+"\nconst defaultTTL = time.Minute\n")
+	f.outdate("lock.go")
 
 	out := f.mustCopy(Options{Lock: "06", Force: true})
 	f.assertPrefix("shop:", out)
-	assert.Contains(t, out, "You may have written or edited these files:\n  lock.go\n")
+	assert.Contains(t, out, "_lift-backup/1:\n  lock.go\n")
 	assert.NotContains(t, out, "WARNING")
 }
 
@@ -98,6 +105,7 @@ func TestPlainUpdateIsNeitherRefusedNorWarnedOf(t *testing.T) {
 func TestOnlyAnUpdatePointsToTheChangelog(t *testing.T) {
 	f := newRealFixture(t)
 	assert.NotContains(t, f.mustCopy(Options{}), "CHANGELOG.md")
+	f.forgetRecord()
 	assert.Contains(t, f.mustCopy(Options{Force: true}), "CHANGELOG.md")
 }
 

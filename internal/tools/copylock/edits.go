@@ -12,34 +12,60 @@ import (
 	"example.com/redislock/internal/tools/gosource"
 )
 
+// isEdited reports whether a file is neither what was copied, nor what would be.
+func (p *plan) isEdited(name, text string) bool {
+	ours, inBundle := p.bundle.files[name]
+	return !p.dest.copied.matches(name, text) && !(inBundle && text == ours)
+}
+
+func (p *plan) editedFiles(files gosource.Files) []string {
+	return slices.DeleteFunc(files.Names(), func(name string) bool {
+		return !p.isEdited(name, files[name])
+	})
+}
+
+// keepsEdit reports whether the user has edited a file whose original is still the same.
+func (p *plan) keepsEdit(name string) bool {
+	if p.dest.copied.damaged || !p.isEdited(name, p.existing[name]) {
+		return false
+	}
+	if isLockCode(name) && p.earlier.prefix == nil {
+		return false // KEY_PREFIX then stands for all that the user's code puts before a name.
+	}
+	original := p.bundle.files[name]
+	asInRelease1 := originLine.ReplaceAllLiteralString(original, originLine.FindString(p.existing[name]))
+	return p.wasCopied(name, original) || p.wasCopied(name, asInRelease1)
+}
+
 // editsThatMayChangeKeys returns the edited files that may affect a key other than by its prefix.
-func (p *plan) editsThatMayChangeKeys(files gosource.Files, edited []string) (suspects []string) {
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(edited))) {
-		text := files[name]
-		if !p.onlyPrefixWasEdited(name, text) && !p.bundle.hasAllKeyCode(text) {
+func (p *plan) editsThatMayChangeKeys() (suspects []string) {
+	for _, name := range p.editedFiles(p.earlier.files) {
+		text := p.earlier.files[name]
+		if !p.wasCopied(name, text) && !p.bundle.hasAllKeyCode(text) {
 			suspects = append(suspects, name)
 		}
 	}
 	return suspects
 }
 
-// onlyPrefixWasEdited reports whether restoring a file's prefix restores its checksum.
-func (p *plan) onlyPrefixWasEdited(name, text string) bool {
+// wasCopied reports whether the earlier copy got this text, apart from a key prefix that it defines.
+func (p *plan) wasCopied(name, text string) bool {
+	copied := p.dest.copied
 	original := strconv.Quote(defaultPrefix)
-	if p.record != nil {
-		original = strconv.Quote(p.record.prefix)
+	if copied.record != nil {
+		original = strconv.Quote(copied.record.prefix)
 	}
 	decls, _ := gosource.Files{"": text}.Decls()
 	for _, d := range decls {
 		for _, edited := range prefixLiterals(d) {
 			inCode := d.Replace(strings.Replace(d.String(), edited, original, 1))
 			inCommentsToo := strings.ReplaceAll(text, edited, original)
-			if p.isUnmodified(name, inCode) || p.isUnmodified(name, inCommentsToo) {
+			if copied.matches(name, inCode) || copied.matches(name, inCommentsToo) {
 				return true
 			}
 		}
 	}
-	return false
+	return copied.matches(name, text)
 }
 
 var keyWord = regexp.MustCompile(`(?i)key|name|prefix`)

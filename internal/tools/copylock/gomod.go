@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"go/version"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -14,14 +12,14 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// updateGoMod makes the destination's go.mod require what the copy needs, and describes the
-// changes. It never downgrades, and does not write the file if nothing is needed.
+// addRequirements makes goMod require what the copy needs, and describes the changes. It never
+// downgrades.
 //
 // A copy has no go.mod of its own, and "go mod tidy" alone picks unusable versions. If a module is
 // already in the graph, it keeps that version, however old. Otherwise it picks the latest, which may
 // need a newer Go.
-func updateGoMod(dest destination, needed []dependency) (changes []string, err error) {
-	required := requirements(dest.goMod)
+func addRequirements(goMod *modfile.File, needed []dependency) (changes []string, err error) {
+	required := requirements(goMod)
 	for _, dep := range needed {
 		r, ok := required[dep.path]
 		switch {
@@ -34,23 +32,22 @@ func updateGoMod(dest destination, needed []dependency) (changes []string, err e
 				dep.path+" "+r.Mod.Version, dep.upgrade, dep.note))
 		}
 	}
-	if goLine := goLineFor(required[goRedisPath].Mod.Version); !goLineAtLeast(dest.goMod, goLine) {
+	if goLine := goLineFor(required[goRedisPath].Mod.Version); !goLineAtLeast(goMod, goLine) {
 		change := "raised the go line to " + goLine
-		if !goLineAtLeast(dest.goMod, strings.TrimSuffix(goLine, ".0")) { // a new language version
+		if !goLineAtLeast(goMod, strings.TrimSuffix(goLine, ".0")) { // a new language version
 			change += ", which affects the whole module: run all its tests"
 		}
 		changes = append(changes, change)
-		if err := dest.goMod.AddGoStmt(goLine); err != nil {
+		if err := goMod.AddGoStmt(goLine); err != nil {
 			return nil, err
 		}
 	}
 	if len(changes) == 0 {
 		return nil, nil
 	}
-	dest.goMod.SetRequireSeparateIndirect(slices.Collect(maps.Values(required)))
-	dest.goMod.Cleanup()
-	file := filepath.Join(dest.moduleRoot, "go.mod")
-	return changes, os.WriteFile(file, modfile.Format(dest.goMod.Syntax), 0o644)
+	goMod.SetRequireSeparateIndirect(slices.Collect(maps.Values(required)))
+	goMod.Cleanup()
+	return changes, nil
 }
 
 // requirements indexes go.mod by module path. Of duplicates it keeps the latest, as Go does.

@@ -13,10 +13,6 @@ const (
 	quorumMarker = `[]redis.UniversalClient` // the nodes of locks 06 and 07
 )
 
-const newPrefixWarning = `
-WARNING: the key prefix changes from %q to %q.
-`
-
 const unknownKeysWarning = "WARNING: the Redis keys may change, because %s. " +
 	"Before you deploy, compare the old keys with the new, and repeat any edit that affects them."
 
@@ -37,35 +33,27 @@ acquire the same lock, even if its key is the same.
 Before you deploy, see "Changing the nodes" in docs/migrating.md.
 `
 
-// keyWarning returns "" unless KEY_PREFIX may give the copy other keys than the code that it
-// displaces.
-func keyWarning(earlier earlierLock, b *bundle) (warning string) {
-	if earlier.library != "" { // The copy may be for other locks than the library's.
+func (p *plan) warnings() string { return keyWarning(p.earlier) + storageWarning(p.earlier, p.bundle) }
+
+// keyWarning returns "" unless the copy may have other keys than the code that it displaces.
+func keyWarning(earlier earlierLock) string {
+	if earlier.doubt == "" || earlier.library != "" { // The library may be for other locks.
 		return ""
 	}
-	if earlier.prefix != nil && *earlier.prefix != b.prefix {
-		warning += fmt.Sprintf(newPrefixWarning, *earlier.prefix, b.prefix)
-	}
-	if earlier.doubt != "" {
-		warning += "\n" + term.Wrap(fmt.Sprintf(unknownKeysWarning, earlier.doubt), "")
-	}
-	if warning == "" {
-		return ""
-	}
-	return warning + twoHolders
+	return "\n" + term.Wrap(fmt.Sprintf(unknownKeysWarning, earlier.doubt), "") + twoHolders
 }
 
 // storageWarning returns "" unless the copy may use another Redis type or other nodes than the code
 // that it displaces.
 func storageWarning(earlier earlierLock, b *bundle) (warning string) {
-	if earlier.code == "" {
+	if len(earlier.files) == 0 {
 		return ""
 	}
-	newCode := joinCode(b.files)
-	if strings.Contains(earlier.code, hashMarker) != strings.Contains(newCode, hashMarker) {
+	oldCode, newCode := joinCode(earlier.files), joinCode(b.files)
+	if strings.Contains(oldCode, hashMarker) != strings.Contains(newCode, hashMarker) {
 		warning += newTypeWarning
 	}
-	if strings.Contains(earlier.code, quorumMarker) != strings.Contains(newCode, quorumMarker) {
+	if strings.Contains(oldCode, quorumMarker) != strings.Contains(newCode, quorumMarker) {
 		warning += newNodesWarning
 	}
 	return warning

@@ -1,13 +1,16 @@
 package copylock
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"example.com/redislock/internal/tools/gosource"
@@ -15,6 +18,31 @@ import (
 
 // manifestFile is written beside the lock, in the format of sha256sum. Its comments hold a record.
 const manifestFile = "redislock.sum"
+
+// earlierManifest is the manifestFile that a destination already has, if any.
+type earlierManifest struct {
+	manifest
+	record  *record // nil if there is none, or the file is damaged
+	text    string
+	exists  bool
+	damaged bool // as by a merge conflict
+}
+
+func readManifest(file string) (earlierManifest, error) {
+	text, err := gosource.ReadText(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return earlierManifest{}, nil
+	}
+	if err != nil {
+		return earlierManifest{}, err
+	}
+	checksums, valid := parseManifest(text)
+	m := earlierManifest{manifest: checksums, text: text, exists: true, damaged: !valid}
+	if valid {
+		m.record = parseRecord(text)
+	}
+	return m, nil
+}
 
 // manifest maps the name of each file that was copied to its checksum.
 type manifest map[string]string
@@ -37,6 +65,9 @@ func parseManifest(text string) (m manifest, valid bool) {
 			continue
 		}
 		sum, name := match[1], match[2]
+		if other, listed := m[name]; listed && other != sum {
+			valid = false
+		}
 		m[name] = sum
 	}
 	return m, valid
@@ -54,26 +85,50 @@ func (m manifest) String() string {
 	return text.String()
 }
 
-// record says which lock was copied, and with which key prefix.
+// record says where a copy came from, and with which key prefix.
 type record struct {
-	lock   string // its directory in this repository
-	prefix string
+	lock    string // its directory in this repository
+	prefix  string
+	release int
+	commit  string
 }
 
-const recordFormat = "# lock: %s\n# key prefix: %q\n"
+var (
+	recordLine = regexp.MustCompile(`^# (lock|key prefix|release|commit): (.*)`)
+	commitLine = regexp.MustCompile(`(?m)^# commit: .*\n`)
+)
 
-var recordLine = regexp.MustCompile(`^# (lock|key prefix): `)
-
-// parseRecord returns nil unless the text of a manifest starts with a record.
+// parseRecord returns nil unless the text of a manifest has exactly one record.
 func parseRecord(text string) *record {
-	var r record
-	if _, err := fmt.Sscanf(text, recordFormat, &r.lock, &r.prefix); err != nil {
+	fields := map[string]string{}
+	for _, line := range gosource.Lines(text) {
+		match := recordLine.FindStringSubmatch(strings.TrimSpace(line))
+		if match == nil {
+			continue
+		}
+		if _, repeated := fields[match[1]]; repeated {
+			return nil
+		}
+		fields[match[1]] = match[2]
+	}
+	prefix, err := strconv.Unquote(fields["key prefix"])
+	if err != nil {
 		return nil
 	}
-	return &r
+	// Release 1 was the first to write a record, and the only one to leave out its number.
+	release, err := strconv.Atoi(cmp.Or(fields["release"], "1"))
+	if err != nil || release < 1 {
+		return nil
+	}
+	return &record{lock: fields["lock"], prefix: prefix, release: release, commit: fields["commit"]}
 }
 
-func (r record) String() string { return fmt.Sprintf(recordFormat, r.lock, r.prefix) }
+func (r record) String() string {
+	return fmt.Sprintf("# lock: %s\n# key prefix: %q\n# release: %d\n# commit: %s\n",
+		r.lock, r.prefix, r.release, r.commit)
+}
+
+func withoutCommit(manifest string) string { return commitLine.ReplaceAllString(manifest, "") }
 
 // isProduction relies on a lock.go being in the chapter's own directory.
 func (r record) isProduction() bool { return strings.Contains(r.lock, "/") }

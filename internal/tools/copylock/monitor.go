@@ -59,18 +59,27 @@ func (b *bundle) addMonitor(r *repo.Repo, dest destination) error {
 			return err
 		}
 		text = relocate.Replace(text)
-		from := origin(r, path.Dir(name), []string{path.Base(name)})
 		switch path.Ext(name) {
 		case ".go":
-			text = "// " + from + "\n\n" + text
+			text = withOrigin(text)
 		case ".md":
 			text = markerLine.ReplaceAllString(text, "")
-			text = relink(text, path.Dir(name)) + "\n" + from +
+			text = relink(text, path.Dir(name)) + "\n" + origin +
 				" Paths in parentheses are in that repository.\n"
 		}
 		b.files["monitor/"+newName] = text
 	}
 	return nil
+}
+
+// inMonitor reports whether a file of a copy belongs to the monitor.
+func inMonitor(name string) bool { return strings.HasPrefix(name, "monitor/") }
+
+// hasMonitor reports whether the earlier copy has a monitor, which must not fall behind its lock.
+func (d destination) hasMonitor() bool {
+	return slices.ContainsFunc(d.copied.names(), func(name string) bool {
+		return inMonitor(name) && exists(d.path(name))
+	})
 }
 
 // nameInMonitor returns a repository file's name in the copied monitor, and whether it is copied.

@@ -16,7 +16,7 @@ const defaultPrefix = "lock:"
 
 // setPrefix edits the key prefix of the lock and the monitor, and the keys that the tests use.
 func (b *bundle) setPrefix(prefix string) error {
-	if original, ok := readPrefix(b.files); !ok || original != defaultPrefix {
+	if original, _, ok := readPrefix(b.files); !ok || original != defaultPrefix {
 		return fmt.Errorf("the key prefix in %s is no longer %q: "+
 			"undo that edit, and set KEY_PREFIX instead", b.sourceDir, defaultPrefix)
 	}
@@ -62,17 +62,24 @@ var prefixPatterns = map[string]*regexp.Regexp{
 	"defaultOptions": prefixField, // in a copy without the shared core
 }
 
-// readPrefix returns the key prefix of the lock among files, even if it was copied by hand.
-func readPrefix(files gosource.Files) (prefix string, ok bool) {
-	var literals []string
+// readPrefix returns the key prefix of the lock among files, even if it was copied by hand, and a
+// file that defines it.
+func readPrefix(files gosource.Files) (prefix, file string, ok bool) {
+	var prefixes []string
 	for _, d := range lockDecls(files) {
-		literals = append(literals, prefixLiterals(d)...)
+		for _, literal := range prefixLiterals(d) {
+			prefix, err := strconv.Unquote(literal)
+			if err != nil {
+				return "", "", false
+			}
+			prefixes = append(prefixes, prefix)
+			file = d.File
+		}
 	}
-	if len(slices.Compact(literals)) != 1 { // There is none, or they disagree.
-		return "", false
+	if len(slices.Compact(prefixes)) != 1 { // There is none, or they disagree.
+		return "", "", false
 	}
-	prefix, err := strconv.Unquote(literals[0])
-	return prefix, err == nil
+	return prefixes[0], file, true
 }
 
 // prefixLiterals returns the quoted prefixes that a declaration defines.

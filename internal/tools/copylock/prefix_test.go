@@ -39,6 +39,8 @@ func (f *fixture) forgetRecord() {
 	f.write(manifestFile, checksums.String())
 }
 
+func (f *fixture) removeManifest() { require.NoError(f.t, os.Remove(f.path(manifestFile))) }
+
 func TestDefaultPrefix(t *testing.T) {
 	for _, run := range commands {
 		f := newRealFixture(t)
@@ -94,6 +96,7 @@ func TestEditedPrefixIsKept(t *testing.T) {
 	} {
 		f := newCopy(t)
 		f.edit(tc.file, tc.from, tc.to)
+		f.outdate(tc.file)
 		out := f.mustLift(Options{Force: true})
 		f.assertPrefix(tc.prefix, out)
 		assert.NotContains(t, out, "WARNING", tc)
@@ -101,22 +104,47 @@ func TestEditedPrefixIsKept(t *testing.T) {
 	}
 }
 
-func TestNewPrefixIsAnnounced(t *testing.T) {
-	for _, prefix := range []string{"", "lock:"} {
-		for _, run := range commands {
-			f := newRealFixture(t)
+func TestAnotherPrefixIsRefusedUntilTheCopyHasIt(t *testing.T) {
+	for command, file := range map[string]string{"copy": "lock.go", "lift": coreOptions} {
+		for _, prefix := range []string{"", "lock:"} {
+			f, run := newRealFixture(t), commands[command]
 			_, err := run(f, Options{KeyPrefix: new("shop:")})
 			require.NoError(t, err)
-			want := fmt.Sprintf(`WARNING: the key prefix changes from "shop:" to %q`, prefix)
+			before := f.moduleFiles()
+			for _, force := range []bool{false, true} {
+				_, err = run(f, Options{KeyPrefix: &prefix, Force: force})
+				require.ErrorContains(t, err, fmt.Sprintf("KEY_PREFIX is %q", prefix))
+				assert.ErrorContains(t, err, "edit the prefix in "+file)
+				assert.Equal(t, before, f.moduleFiles())
+			}
 
-			_, err = run(f, Options{KeyPrefix: &prefix})
-			assert.ErrorContains(t, err, want)
+			f.edit(file, `"shop:"`, strconv.Quote(prefix))
 			out, err := run(f, Options{KeyPrefix: &prefix, Force: true})
 			require.NoError(t, err)
-			assert.Contains(t, out, want)
 			f.assertPrefix(prefix, out)
 		}
 	}
+}
+
+func TestAnotherPrefixIsRefusedWhateverElseIsInDoubt(t *testing.T) {
+	for name, change := range map[string]func(*fixture){
+		"no record":   (*fixture).forgetRecord,
+		"no manifest": (*fixture).removeManifest,
+		"no code":     func(f *fixture) { require.NoError(t, os.Remove(f.path(coreOptions))) },
+		"edited keys": func(f *fixture) { f.edit(coreOptions, "+ name", "+ tenant + name") },
+	} {
+		f := newCopy(t)
+		change(f)
+		refusal := f.preview(Options{Force: true, KeyPrefix: new("stray:")})
+		assert.Contains(t, refusal, `KEY_PREFIX is "stray:"`, name)
+	}
+}
+
+func TestPrefixThatWasEditedBackToTheDefaultIsKept(t *testing.T) {
+	f := newRealFixture(t)
+	f.mustCopy(Options{KeyPrefix: new("shop:")})
+	f.write("lock.go", strings.ReplaceAll(f.read("lock.go"), `"shop:"`, `"lock:"`))
+	f.assertPrefix("lock:", f.mustCopy(Options{Force: true}))
 }
 
 // newHandMadeCopy returns a copy of chapter 04's lock.go with another expression for the key.

@@ -8,62 +8,102 @@ import (
 	"strings"
 
 	"example.com/redislock/internal/harness/term"
-	"example.com/redislock/internal/tools/repo"
 )
 
-func fileList(names []string) string { return term.Wrap(strings.Join(names, ", "), "  ") }
-
-// briefList is like fileList, but names only the directory of the shared code.
-func briefList(names []string) string {
-	var brief []string
-	for _, name := range names {
-		if inCore(name) {
-			name = repo.CoreDir + "/"
+// summary describes a plan. It reads the same before and after the plan is carried out.
+func (p *plan) summary() string {
+	text := fileList("New files:", p.added) +
+		fileList("Changed files:", p.changed) +
+		fileList("Removed files:", p.removed) +
+		fileList("Your edits stay in these files, because the originals have not changed:", p.kept) +
+		fileList("You may have written or edited these files, so they go to "+p.backupDir+":", p.toBackUp)
+	if len(p.goModChanges) > 0 {
+		text += "\nChanges to your go.mod:\n  " + strings.Join(p.goModChanges, "\n  ") + "\n"
+	}
+	if !p.bundle.withMonitor && exists(p.dest.path("monitor/alerts.yml")) {
+		text += "\nThe monitor stays as it is. Only make lift WITH=monitor updates it.\n"
+	}
+	if len(p.conflicts) > 0 {
+		text += "\nThe copy will not compile until you resolve these conflicts:\n"
+		for _, conflict := range p.conflicts {
+			text += term.Wrap(conflict, "  ")
 		}
-		brief = append(brief, name)
-	}
-	return fileList(slices.Compact(brief))
-}
-
-func printChanges(out io.Writer, p *plan) {
-	b := p.bundle
-	fmt.Fprintf(out, "Copied %s to %s as package %s:\n%s",
-		b.sourceDir, p.dest.path("."), b.packageName, briefList(b.files.Names()))
-	fmt.Fprintf(out, "Commit them, and %s beside them: an update needs it.\n",
-		manifestFile)
-	if len(p.existing) > 0 {
-		fmt.Fprintln(out, "Before you deploy an update, follow the steps in CHANGELOG.md.")
-	}
-	if len(p.obsolete) > 0 {
-		fmt.Fprintf(out, "\nRemoved these files of the previous copy:\n%s", fileList(p.obsolete))
-	}
-	if len(p.toBackUp) > 0 {
-		fmt.Fprintf(out, "\nYou may have written or edited these files:\n%s", fileList(p.toBackUp))
-		fmt.Fprintf(out, "Your versions are saved in %s.\n", p.dest.path(p.backupDir))
-		fmt.Fprintln(out, "Merge back what you need, and then delete that directory.")
-	}
-	if exists(p.dest.path("monitor/alerts.yml")) && !b.withMonitor {
-		fmt.Fprintln(out, "\nThe monitor was left as it is. Only make lift WITH=monitor updates it.")
-	}
-	fmt.Fprint(out, conflictList(p.conflicts))
-}
-
-func conflictList(conflicts []string) string {
-	if len(conflicts) == 0 {
-		return ""
-	}
-	text := "\nThe copy will not compile until you resolve these conflicts:\n"
-	for _, conflict := range conflicts {
-		text += term.Wrap(conflict, "  ")
 	}
 	return text
 }
 
-func printGoModChanges(out io.Writer, dest destination, changes []string) {
-	if len(changes) > 0 {
-		fmt.Fprintf(out, "\nChanged your go.mod:\n  %s\n", strings.Join(changes, "\n  "))
+// fileList groups the names by directory. It returns "" if there are none.
+func fileList(heading string, names []string) string {
+	if len(names) == 0 {
+		return ""
 	}
-	fmt.Fprint(out, goRedisWarning(dest))
+	text := "\n" + heading + "\n"
+	for _, dir := range slices.Sorted(slices.Values(dirsOf(names))) {
+		var bases []string
+		for _, name := range names {
+			if path.Dir(name) == dir {
+				bases = append(bases, path.Base(name))
+			}
+		}
+		line := strings.Join(bases, ", ")
+		if dir != "." {
+			line = dir + "/: " + line
+		}
+		text += "  " + strings.TrimLeft(term.Wrap(line, "    "), " ")
+	}
+	return text
+}
+
+// releaseNotes points at the sections of the changelog that are newer than the earlier copy.
+func (p *plan) releaseNotes() string {
+	if !p.isUpdate() {
+		return ""
+	}
+	copied, latest := p.dest.copied.record, p.bundle.changelog.latest()
+	text := fmt.Sprintf("\nThe earlier copy records no release, and this is release %d.\n", latest)
+	if copied != nil {
+		text = fmt.Sprintf("\nThe earlier copy has release %d of %s, and this is release %d.\n",
+			copied.release, copied.lock, latest)
+	}
+	newer := p.bundle.changelog.since(copied)
+	if len(newer) == 0 {
+		return text + "No section of " + changelogFile + " is newer.\n"
+	}
+	text += "Before you deploy, follow the steps in these sections of the changelog:\n"
+	for _, s := range newer {
+		text += fmt.Sprintf("  %s:%-3d %s\n", changelogFile, s.line, s.title)
+	}
+	return text
+}
+
+// backupReminder also covers a backup that an interrupted update made, but could not report.
+func backupReminder(dest destination) string {
+	if !exists(dest.path(backupRoot)) {
+		return ""
+	}
+	return "\nYour versions are saved in " + dest.path(backupRoot) + ".\n" +
+		"Merge back what you need, and then delete that directory.\n"
+}
+
+func printUpToDate(out io.Writer, p *plan) {
+	fmt.Fprintf(out, "%s is up to date with release %d. Nothing was changed.\n",
+		p.dest.path("."), p.bundle.changelog.latest())
+	fmt.Fprint(out, p.summary(), backupReminder(p.dest))
+	printExampleKey(out, p.bundle)
+}
+
+func printInstalled(out io.Writer, p *plan) {
+	b := p.bundle
+	fmt.Fprintf(out, "Copied %s to %s as package %s.\n", b.sourceDir, p.dest.path("."), b.packageName)
+	fmt.Fprintf(out, "Commit %s with the other files: an update needs it.\n", manifestFile)
+	fmt.Fprint(out, p.summary(), backupReminder(p.dest), p.clientWarning, goRedisWarning(p.dest))
+	printNextSteps(out, p.dest, b)
+	fmt.Fprint(out, p.releaseNotes())
+	printExampleKey(out, b)
+}
+
+func printExampleKey(out io.Writer, b *bundle) {
+	fmt.Fprintf(out, "\nA lock named \"invoice\" has the Redis key %q.\n", b.prefix+"invoice")
 }
 
 func printNextSteps(out io.Writer, dest destination, b *bundle) {
@@ -81,5 +121,4 @@ func printNextSteps(out io.Writer, dest destination, b *bundle) {
 		fmt.Fprintln(out, "Without a prefix, the audit treats every key as a lock. If the database has\n"+
 			"other data, set Limits.Pattern, or -pattern on the command line.")
 	}
-	fmt.Fprintf(out, "\nA lock named \"invoice\" has the Redis key %q.\n", b.prefix+"invoice")
 }

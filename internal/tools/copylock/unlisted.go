@@ -14,7 +14,7 @@ import (
 // unlistedFiles returns the Go files of an earlier copy that has no manifest, because it was made
 // by hand or its manifest was not committed. Left in place, they would not compile.
 func (p *plan) unlistedFiles() (names []string) {
-	listedDirs := dirsOf(p.previous.names())
+	listedDirs := dirsOf(p.dest.copied.names())
 	files := os.DirFS(p.dest.path("."))
 	corePackages, _ := fs.Glob(files, repo.CoreDir+"/*") // The new lock may import fewer.
 	dirs := append(dirsOf(p.bundle.files.Names()), repo.CoreDir)
@@ -24,8 +24,7 @@ func (p *plan) unlistedFiles() (names []string) {
 		candidates, _ := fs.Glob(files, path.Join(dir, "*.go"))
 		for _, name := range candidates {
 			text, _ := gosource.ReadText(p.dest.path(name)) // An unreadable file stays.
-			statesOrigin := strings.Contains(text, "// "+originPrefix)
-			if statesOrigin && !listed || isLeaseTest(name, text) {
+			if originLine.MatchString(text) && !listed || isLeaseTest(name, text) {
 				names = append(names, name)
 			}
 		}
