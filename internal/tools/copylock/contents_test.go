@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"path"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -82,4 +83,25 @@ func TestCopiedCodeRefersOnlyToWhatIsCopied(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestSizeIsThatOfARealCopy(t *testing.T) {
+	f := newRealFixture(t)
+	f.mustLift(Options{Lock: "04"})
+	var want Size
+	for name := range f.moduleFiles() {
+		name, inCopy := strings.CutPrefix(name, "internal/lock/")
+		if !inCopy {
+			continue
+		}
+		want.Files++
+		if name != manifestFile {
+			want.Lines += strings.Count(f.read(name), "\n")
+		}
+	}
+	got, err := LiftSize(f.repo, "04", "")
+	require.NoError(t, err)
+	assert.Equal(t, want.Files, got.Files)
+	assert.InEpsilon(t, want.Lines, got.Lines, 0.001)
+	assert.Less(t, got.CodeLines, got.Lines)
 }

@@ -49,6 +49,9 @@ var kinds = map[string]kind{
 	// The number of lines in the lock of the page's chapter.
 	"size": {usage: "size", render: (*generator).size},
 
+	// A table of how much make copy and make lift add to a module, for one chapter.
+	"copies": {usage: "copies CHAPTER", minArgs: 1, render: (*generator).copySizes},
+
 	// The exercise of the page's chapter.
 	"exercise": {usage: "exercise", render: (*generator).exercise},
 

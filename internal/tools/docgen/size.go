@@ -1,9 +1,12 @@
 package docgen
 
 import (
+	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 
+	"example.com/redislock/internal/tools/copylock"
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/textdiff"
@@ -47,4 +50,38 @@ func addedLines(before, after gosource.Files) int {
 		added += strings.Count(diff, "\n+") - strings.Count(diff, "\n+++ ")
 	}
 	return added
+}
+
+// copySizes compares the kinds of copy of one chapter's lock.
+func (g *generator) copySizes(_ page, args []string) (string, error) {
+	lock := args[0]
+	small, smallErr := copylock.CopySize(g.repo, lock)
+	production, productionErr := copylock.LiftSize(g.repo, lock, "")
+	monitored, monitoredErr := copylock.LiftSize(g.repo, lock, "monitor")
+	if err := cmp.Or(smallErr, productionErr, monitoredErr); err != nil {
+		return "", err
+	}
+	return "| A copy of lock " + lock + " | Files | Lines of code | With tests and pages |\n" +
+		"| --- | ---: | ---: | ---: |\n" +
+		sizeRow("`lock.go`", small) +
+		sizeRow("The production lock", production) +
+		sizeRow("The production lock and the monitor", monitored), nil
+}
+
+func sizeRow(kind string, size copylock.Size) string {
+	return fmt.Sprintf("| %s | %d | %s | %s |\n",
+		kind, size.Files, roughly(size.CodeLines), roughly(size.Lines))
+}
+
+// roughly keeps two digits, so that a small change to a lock leaves the page as it is.
+func roughly(n int) string {
+	unit := 1
+	for n/unit >= 100 {
+		unit *= 10
+	}
+	n = (n + unit/2) / unit * unit
+	if n < 1000 {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%d,%03d", n/1000, n%1000)
 }
