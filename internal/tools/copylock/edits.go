@@ -32,9 +32,7 @@ func (p *plan) keepsEdit(name string) bool {
 	if isLockCode(name) && p.earlier.prefix == nil {
 		return false // KEY_PREFIX then stands for all that the user's code puts before a name.
 	}
-	original := p.bundle.files[name]
-	asInRelease1 := originLine.ReplaceAllLiteralString(original, originLine.FindString(p.existing[name]))
-	return p.wasCopied(name, original) || p.wasCopied(name, asInRelease1)
+	return p.wasCopied(name, p.bundle.files[name])
 }
 
 // editsThatMayChangeKeys returns the edited files that may affect a key other than by its prefix.
@@ -48,24 +46,37 @@ func (p *plan) editsThatMayChangeKeys() (suspects []string) {
 	return suspects
 }
 
-// wasCopied reports whether the earlier copy got this text, apart from a key prefix that it defines.
+// wasCopied reports whether the earlier copy got this text, apart from its origin line and a key
+// prefix that it defines.
 func (p *plan) wasCopied(name, text string) bool {
-	copied := p.dest.copied
-	original := strconv.Quote(defaultPrefix)
-	if copied.record != nil {
-		original = strconv.Quote(copied.record.prefix)
+	prefix := defaultPrefix
+	if record := p.dest.copied.record; record != nil {
+		prefix = record.prefix
 	}
-	decls, _ := gosource.Files{"": text}.Decls()
-	for _, d := range decls {
-		for _, edited := range prefixLiterals(d) {
-			inCode := d.Replace(strings.Replace(d.String(), edited, original, 1))
-			inCommentsToo := strings.ReplaceAll(text, edited, original)
-			if copied.matches(name, inCode) || copied.matches(name, inCommentsToo) {
+	origins := []string{
+		originLine.FindString(p.existing[name]), originLine.FindString(p.bundle.files[name]),
+	}
+	for _, text := range append(withPrefix(text, prefix), text) {
+		for _, origin := range origins {
+			if p.dest.copied.matches(name, originLine.ReplaceAllLiteralString(text, origin)) {
 				return true
 			}
 		}
 	}
-	return copied.matches(name, text)
+	return false
+}
+
+// withPrefix returns the ways in which a file that defines the key prefix could have had another.
+func withPrefix(text, prefix string) (versions []string) {
+	decls, _ := gosource.Files{"": text}.Decls()
+	for _, d := range decls {
+		for _, literal := range prefixLiterals(d) {
+			inCode := d.Replace(strings.Replace(d.String(), literal, strconv.Quote(prefix), 1))
+			inCommentsToo := strings.ReplaceAll(text, literal, strconv.Quote(prefix))
+			versions = append(versions, inCode, inCommentsToo)
+		}
+	}
+	return versions
 }
 
 var keyWord = regexp.MustCompile(`(?i)key|name|prefix`)

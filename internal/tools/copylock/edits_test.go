@@ -80,3 +80,16 @@ func TestManifestWithAMergeConflictKeepsNoEdit(t *testing.T) {
 	assert.NotContains(t, f.read("lock.go"), "older")
 	assert.Contains(t, f.read("_lift-backup/1/lock.go"), "older")
 }
+
+// The file stays at first, with the commit in its origin line.
+func TestPrefixEditedInRelease1NeverRaisesADoubt(t *testing.T) {
+	const source = "03-three/production/options.go"
+	f := newFixture(t)
+	f.changeSource(source, "type Option int", "const maxKeyLength = 100")
+	f.mustLift(Options{})
+	f.asRelease1("46834770")
+	f.edit("options.go", `"lock:"`, `"shop:"`)
+	f.mustLift(Options{Force: true})
+	f.changeSource(source, "100", "200")
+	assert.Contains(t, f.mustLift(Options{Force: true}), `"shop:invoice"`)
+}

@@ -28,8 +28,8 @@ func unusedBackupDir(dest destination) string {
 func (p *plan) install() error {
 	for _, step := range p.steps() {
 		if err := step(); err != nil {
-			return fmt.Errorf("the copy is incomplete: %w\n"+
-				"Nothing is lost. Fix that, and repeat the command with FORCE=1", err)
+			return fmt.Errorf("the command did not finish: %w\n"+
+				"Nothing is lost. Fix that, and repeat it with FORCE=1", err)
 		}
 	}
 	return nil

@@ -119,7 +119,7 @@ func TestUpdateCanBeRepeatedAfterEachBrokenWrite(t *testing.T) {
 		temporary := f.path("../../" + name + temporarySuffix)
 		require.NoError(t, os.MkdirAll(temporary+"/full", fs.ModePerm))
 		_, err := f.lift(update)
-		require.ErrorContains(t, err, "repeat the command", name)
+		require.ErrorContains(t, err, "repeat it", name)
 		assert.Equal(t, before[name], f.moduleFiles()[name], name)
 
 		require.NoError(t, os.RemoveAll(temporary))

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -53,11 +52,12 @@ func (c changelog) latest() (release int) {
 
 // since returns the sections above that of a copy's release, or all if that is unknown.
 func (c changelog) since(copied *record) changelog {
-	i := slices.IndexFunc(c, func(s section) bool { return copied != nil && s.release == copied.release })
-	if i < 0 {
-		return c
+	for i, s := range c {
+		if copied != nil && s.release == copied.release {
+			return c[:i]
+		}
 	}
-	return c[:i]
+	return c
 }
 
 // commit returns the repository's current commit, and notes whether any file differs from it.

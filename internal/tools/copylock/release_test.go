@@ -162,14 +162,14 @@ func TestPreviewNamesTheNewerSections(t *testing.T) {
 
 func TestPreviewListsWhatWouldChange(t *testing.T) {
 	f := newFixture(t)
-	require.NoError(t, gosource.Files{"03-three/production/old.go": "package three\n"}.Write(f.repo.Root))
+	source := f.repo.Path("03-three/production")
+	require.NoError(t, gosource.Files{"old.go": "package three\n"}.Write(source))
 	f.mustLift(Options{With: "monitor"})
 	f.edit("monitor/alerts.yml", "example.com", "wiki.shop")
 	f.edit("lock.go", "a lock", "our lock")
 	f.edit(goModFile, "v9.24.1", "v9.22.0")
 	f.changeSource("03-three/production/lock.go", "a lock", "a better lock")
 	f.changeSource("docs/migrating.md", "[a]", "[b]")
-	source := f.repo.Path("03-three/production")
 	require.NoError(t, os.Rename(source+"/old.go", source+"/new.go"))
 
 	const files = `

@@ -12,11 +12,13 @@ import (
 
 // summary describes a plan. It reads the same before and after the plan is carried out.
 func (p *plan) summary() string {
+	const kept = "Your edits stay in these files, because the originals have not changed:"
+	backedUp := "You may have written or edited these files, so they go to " + p.backupDir + ":"
 	text := fileList("New files:", p.added) +
 		fileList("Changed files:", p.changed) +
 		fileList("Removed files:", p.removed) +
-		fileList("Your edits stay in these files, because the originals have not changed:", p.kept) +
-		fileList("You may have written or edited these files, so they go to "+p.backupDir+":", p.toBackUp)
+		fileList(kept, p.kept) +
+		fileList(backedUp, p.toBackUp)
 	if len(p.goModChanges) > 0 {
 		text += "\nChanges to your go.mod:\n  " + strings.Join(p.goModChanges, "\n  ") + "\n"
 	}
