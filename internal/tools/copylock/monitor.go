@@ -65,7 +65,7 @@ func (b *bundle) addMonitor(r *repo.Repo, dest destination) error {
 		case ".md":
 			text = markerLine.ReplaceAllString(text, "")
 			text = relink(text, path.Dir(name)) + "\n" + origin +
-				" Paths in parentheses are in that repository.\n"
+				" Paths in parentheses, and the tests that this page names, are in that repository.\n"
 		}
 		b.files["monitor/"+newName] = text
 	}
