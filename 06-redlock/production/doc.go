@@ -38,5 +38,5 @@
 //     checks fencing tokens prevents that.
 //   - The lock is not reentrant: a nested Lock of the same name waits for itself.
 //
-// This lock builds on chapter 04. Start reading at locker.go, and then at internal/lockcore/quorum.
+// Start reading at locker.go, and then at internal/lockcore/quorum.
 package redlock

@@ -64,6 +64,7 @@ func assigns(d gosource.Decl, variable string) bool {
 func TestCopiedCodeRefersOnlyToWhatIsCopied(t *testing.T) {
 	page := regexp.MustCompile(`[\w/.-]+\.md\b`)
 	faultID := regexp.MustCompile(`//.*\b[A-Z]\d\d?\b`)
+	chapter := regexp.MustCompile(`(?i).*chapter.*`)
 	testName := regexp.MustCompile(`//.*?\b(Test[A-Z]\w+)`)
 	for _, lock := range productionLocks {
 		f := newRealFixture(t)
@@ -78,6 +79,9 @@ func TestCopiedCodeRefersOnlyToWhatIsCopied(t *testing.T) {
 				assert.FileExists(t, f.path(path.Join(path.Dir(name), page)), "lock %s: %s", lock, name)
 			}
 			assert.Empty(t, faultID.FindString(text), "lock %s: %s", lock, name)
+			if !inMonitor(name) { // It serves all locks, and tells them apart by their chapters.
+				assert.Empty(t, chapter.FindString(text), "lock %s: %s", lock, name)
+			}
 			for _, match := range testName.FindAllStringSubmatch(text, -1) {
 				assert.Regexp(t, "func "+match[1], all, "lock %s: %s", lock, name)
 			}
