@@ -595,6 +595,49 @@ func TestStorageRejectsTokensBelowTheHighestSeen(t *testing.T) {
 	assert.Equal(t, "third", read(11))
 }
 
+// go-redis has resent the first write, and the network delivers the original after the second.
+func TestDelayedDuplicateDoesNotUndoTheNextWrite(t *testing.T) {
+	storage := connect(t, miniredis.RunT(t))
+	var sent [][]any
+	storage.AddHook(hook(func(cmd redis.Cmder, send func() error) error {
+		if cmd.Name() == "eval" {
+			sent = append(sent, cmd.Args())
+		}
+		return send()
+	}))
+	for i := range 11 { // As strings, some of their sequence numbers are in the wrong order.
+		accepted, err := failover.Write(t.Context(), storage, name, fmt.Sprint("write ", i), 7)
+		require.NoError(t, err)
+		require.True(t, accepted)
+	}
+
+	for _, duplicate := range sent {
+		accepted, err := storage.Do(t.Context(), duplicate...).Bool()
+		require.NoError(t, err)
+		assert.True(t, accepted, "a resend must not look like a stale write")
+		value, err := failover.Read(t.Context(), storage, name, 7)
+		require.NoError(t, err)
+		require.Equal(t, "write 10", value)
+	}
+}
+
+// Two holders share a process. The later holder's write starts first and arrives last.
+func TestLaterHolderWinsWhicheverWriteStartsFirst(t *testing.T) {
+	server := miniredis.RunT(t)
+	storage, slowStorage := connect(t, server), connect(t, server)
+	intercept(t, slowStorage, "-- write", func(send func() error) error {
+		_, err := failover.Write(t.Context(), storage, name, "earlier", 7)
+		require.NoError(t, err)
+		return send()
+	})
+	_, err := failover.Write(t.Context(), slowStorage, name, "later", 8)
+	require.NoError(t, err)
+
+	value, err := failover.Read(t.Context(), storage, name, 8)
+	require.NoError(t, err)
+	assert.Equal(t, "later", value)
+}
+
 // simulate runs test in virtual time, with clients of three new in-process Redis servers.
 func simulate(t *testing.T,
 	test func(*testing.T, []*miniredis.Miniredis, []redis.UniversalClient)) {

@@ -2,6 +2,9 @@ package failover
 
 import (
 	"context"
+	"crypto/rand"
+	"fmt"
+	"sync/atomic"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -26,23 +29,37 @@ func Read(ctx context.Context, storage redis.UniversalClient, name string,
 	return storage.Eval(ctx, readScript, []string{"guard:" + name}, fence).Text()
 }
 
-// writeScript checks the fence and writes atomically, so no pause can come between the two.
-const writeScript = `-- write: 1 written, 0 stale
-local key, fence, value = KEYS[1], ARGV[1], ARGV[2]
+// fenceCheck is the start of writeScript, so no pause can come between the check and the write.
+const fenceCheck = `-- write: 1 accepted, 0 stale
+local key, fence = KEYS[1], ARGV[1]
 local highest = redis.call('HGET', key, 'fence') or 1 -- Fences start at 1.
-if tonumber(fence) < tonumber(highest) then return 0 end
-redis.call('HSET', key, 'fence', fence, 'value', value)
+if tonumber(fence) < tonumber(highest) then return 0 end`
+
+// writeScript stores the fence and the value. A fence does not order one holder's own writes, so
+// they are numbered: otherwise a delayed duplicate of the first could undo the second.
+const writeScript = fenceCheck + `
+local value, writer, seq = ARGV[2], ARGV[3], ARGV[4]
+local sameWriter = redis.call('HGET', key, 'writer') == writer
+if sameWriter and tonumber(seq) <= tonumber(redis.call('HGET', key, 'seq')) then return 1 end
+redis.call('HSET', key, 'fence', fence, 'value', value, 'writer', writer, 'seq', seq)
 return 1`
+
+// lastSeq is the sequence number of this process's latest write.
+var lastSeq atomic.Int64
+
+// processID tells this process's sequence numbers from another's.
+var processID = rand.Text()
 
 // Write stores the named item's value, unless a later holder has read or written it. That is not an
 // error, so check accepted. After a lost reply, it can be false although the value was stored.
 //
-// The fence orders holders, not one holder's writes: a delayed duplicate of the first write can
-// undo the second. If that would do harm, write only the final value.
+// Writes with the same fence take effect in the order of their calls, if one process makes them.
 func Write(ctx context.Context, storage redis.UniversalClient, name, value string,
 	fence int64) (accepted bool, err error) {
 	if err := checkClient(storage); err != nil {
 		return false, err
 	}
-	return storage.Eval(ctx, writeScript, []string{"guard:" + name}, fence, value).Bool()
+	writer := fmt.Sprintf("%s:%d", processID, fence) // One process can have several holders.
+	seq := lastSeq.Add(1)
+	return storage.Eval(ctx, writeScript, []string{"guard:" + name}, fence, value, writer, seq).Bool()
 }

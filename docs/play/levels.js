@@ -1207,12 +1207,10 @@ const levels = [
    "if redis.call('GET', key) ~= token then return 0 end",
    "return redis.call('PEXPIRE', key, ttl)",
    "",
-   "-- write: 1 written, 0 stale",
-   "local key, fence, value = KEYS[1], ARGV[1], ARGV[2]",
+   "-- write: 1 accepted, 0 stale",
+   "local key, fence = KEYS[1], ARGV[1]",
    "local highest = redis.call('HGET', key, 'fence') or 1 -- Fences start at 1.",
-   "if tonumber(fence) < tonumber(highest) then return 0 end",
-   "redis.call('HSET', key, 'fence', fence, 'value', value)",
-   "return 1"
+   "if tonumber(fence) < tonumber(highest) then return 0 end"
   ],
   "spans": [
    [0,4],

@@ -98,16 +98,19 @@ func TestStorageRejectsAWriteAfterALaterRead(t *testing.T) {
 	t.Parallel()
 	admin := startWithUser(t, production.GuardRules)
 	rdb := restrictedClient(t, admin)
+	const fence = 1 << 52 // 16 digits, which Lua's tostring would round
 
-	accepted, err := failover.Write(ctx, rdb, "stock", "100", 1)
-	require.NoError(t, err)
-	assert.True(t, accepted)
+	for _, amount := range []string{"101", "100"} {
+		accepted, err := failover.Write(ctx, rdb, "stock", amount, fence)
+		require.NoError(t, err)
+		assert.True(t, accepted)
+	}
 
-	value, err := failover.Read(ctx, rdb, "stock", 2)
+	value, err := failover.Read(ctx, rdb, "stock", fence+1)
 	require.NoError(t, err)
 	assert.Equal(t, "100", value)
 
-	accepted, err = failover.Write(ctx, rdb, "stock", "99", 1)
+	accepted, err := failover.Write(ctx, rdb, "stock", "99", fence)
 	require.NoError(t, err)
 	assert.False(t, accepted)
 	assert.Equal(t, "100", admin.HGet(ctx, "guard:stock", "value").Val())

@@ -8,6 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	storage "example.com/redislock/07-failover-demo"
 	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/harness/resp"
 	"example.com/redislock/internal/harness/sim"
@@ -69,6 +70,25 @@ func TestGuardAcceptsAnotherProcessWithSameToken(t *testing.T) {
 	value, err := guard.Read(ctx, "stock", 34)
 	require.NoError(t, err)
 	require.Equal(t, "98", value)
+}
+
+// storage.go and Guard store the same fields, but number their writes independently.
+func TestGuardAndStorageGoTakeTurnsWithSameToken(t *testing.T) {
+	rdb := startMiniredis(t)
+	guard := failover.NewGuard(rdb)
+	for range 2 {
+		require.NoError(t, guard.Write(ctx, "stock", "99", 34))
+		require.Equal(t, "99", rdb.HGet(ctx, "guard:stock", "value").Val())
+		require.NoError(t, rdb.HSet(ctx, "guard:stock", "seq", 1<<40).Err())
+
+		_, err := storage.Write(ctx, rdb, "stock", "98", 34)
+		require.NoError(t, err)
+		fields := rdb.HGetAll(ctx, "guard:stock").Val()
+		require.Len(t, fields, 4, "fence, value, writer and seq")
+		require.Equal(t, "98", fields["value"])
+		require.Regexp(t, "^[A-Z2-7]{26,}:34$", fields["writer"])
+		require.NoError(t, rdb.HSet(ctx, "guard:stock", "seq", 1<<40).Err())
+	}
 }
 
 // go-redis ignores the context while it waits for a reply, but a Guard call does not.

@@ -130,12 +130,12 @@ func locate(t *testing.T, files gosource.Files, o origin) (text string, first, l
 	}
 	if o.rejected {
 		// The storage is simulated, so show the same check in the chapter's storage.go.
-		script, err := files.StringValue("writeScript")
+		script, err := files.StringValue("fenceCheck")
 		require.NoError(t, err)
 		check := slices.IndexFunc(gosource.Lines(script), func(line string) bool {
 			return strings.HasPrefix(line, "if tonumber(fence) <")
 		})
-		require.NotEqual(t, -1, check, "writeScript's fencing check has changed")
+		require.NotEqual(t, -1, check, "fenceCheck has changed")
 		return script, check, check
 	}
 	decls, err := gosource.Files{o.file: files[o.file]}.Decls()
