@@ -62,41 +62,45 @@ func TestFix_FencingTokenRejectsStaleWrite(t *testing.T) {
 	})
 }
 
-// A second bug: with the counter alone, a Redis that has lost its data repeats a fence.
+// A second bug: if the fence is the counter alone, a Redis that has lost its data repeats it.
 func TestBug_LostCounterRepeatsAFence(t *testing.T) {
-	server := miniredis.RunT(t)
+	server, database := miniredis.RunT(t), miniredis.RunT(t)
 	synctest.Test(t, func(t *testing.T) {
-		nodes := []redis.UniversalClient{connect(t, server)}
-		a, acquired, err := failover.Acquire(t.Context(), nodes, key, "A", ttl)
-		require.NoError(t, err)
-		require.True(t, acquired)
+		node, storage := connect(t, server), connect(t, database)
+		a := node.Incr(t.Context(), counterKey).Val()
 		restartEmpty(server)
+		b := node.Incr(t.Context(), counterKey).Val()
 
-		b, _, err := failover.Acquire(t.Context(), nodes, key, "B", ttl)
-		require.NoError(t, err)
-		assert.Equal(t, a.Fence, b.Fence, "the storage cannot tell A from B")
+		assert.Equal(t, a, b)
+		assert.True(t, write(t, storage, "from B", b))
+		assert.True(t, write(t, storage, "from A", a), "the storage cannot tell A from B")
+		assert.Equal(t, "from A", database.HGet("guard:"+name, "value"), "B's update is lost")
 	})
 }
 
-// Its fix: TryLock also raises the fence to the clock, which has moved on during the restart.
+// Its fix: Acquire raises the fence to the clock, which has moved on during the restart.
 func TestFix_FenceRisesAfterALostCounter(t *testing.T) {
-	server := miniredis.RunT(t)
+	server, database := miniredis.RunT(t), miniredis.RunT(t)
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(30 * 365 * 24 * time.Hour) // The virtual clock starts in 2000; see fenceFloor.
-		nodes := []redis.UniversalClient{connect(t, server)}
-		a, err := failover.TryLock(t.Context(), nodes, name, ttl)
-		require.NoError(t, err)
-		defer a.Unlock(t.Context())
+		startIn2030()
+		nodes, storage := []redis.UniversalClient{connect(t, server)}, connect(t, database)
+		a := acquireFence(t, nodes, "A")
 		restartEmpty(server)
+		b := acquireFence(t, nodes, "B")
 
-		b, err := failover.TryLock(t.Context(), nodes, name, ttl)
-		require.NoError(t, err)
-		defer b.Unlock(t.Context())
-		assert.Greater(t, b.Fence(), a.Fence())
+		assert.Greater(t, b, a)
+		assert.True(t, write(t, storage, "from B", b))
+		assert.False(t, write(t, storage, "from A", a))
 	})
 }
 
 func restartEmpty(server *miniredis.Miniredis) {
 	server.FlushAll()
 	time.Sleep(time.Second)
+}
+
+func write(t *testing.T, storage redis.UniversalClient, value string, fence int64) (accepted bool) {
+	accepted, err := failover.Write(t.Context(), storage, name, value, fence)
+	require.NoError(t, err)
+	return accepted
 }

@@ -1,7 +1,8 @@
 // Package failover is chapter 7: a Redlock that gives each holder a higher number than the last,
 // its fencing token, or fence. The storage (storage.go) uses it to reject a paused holder's write.
 //
-// On one Redis, acquireScript is the whole recipe: SET NX PX and INCR in one script.
+// The fence is a counter in Redis or the client's clock, whichever is higher. The counter covers
+// for a slow clock, and the clock for a lost counter.
 //
 // Call [TryLock] or [WaitForLock] with a lock's name and then [Lease.Run], or call [Do], which
 // waits and runs. Their errors are [ErrBusy] and [ErrLost]. The algorithm is in [Acquire],
@@ -109,6 +110,16 @@ return 1`
 // maxFence is the limit of Lua's exact integers. Above it, two holders could get the same fence.
 const maxFence = 1<<53 - 1
 
+// fenceFloor returns the microseconds since 2025, below which no fence is issued. Nodes that lose
+// their counters would repeat their fences, but by then the clock has moved on.
+func fenceFloor() int64 {
+	// All clients must use the same epoch.
+	epoch := time.Date(2025, time.January, 1, 0, 0, 0, 0, time.UTC)
+	// Even a clock in the far future must leave room to count.
+	const limit = 1 << 52
+	return min(time.Since(epoch).Microseconds(), limit)
+}
+
 // A Grant is a successful acquisition.
 type Grant struct {
 	Fence    int64     // higher than every earlier holder's, if no node has lost its counter
@@ -116,16 +127,10 @@ type Grant struct {
 }
 
 // Acquire makes one attempt to acquire the lock on a majority of the nodes. The token must be new
-// for each attempt. The nodes' counters can differ, so the highest becomes the fence, and a second
-// round stores it on a majority.
+// for each attempt. The fence is the highest of the nodes' counters and the clock. A second round
+// stores it on a majority, so that the next fence is higher even if that client's clock is slow.
 func Acquire(ctx context.Context, nodes []redis.UniversalClient, key, token string,
 	ttl time.Duration) (grant Grant, acquired bool, err error) {
-	return acquireAtLeast(ctx, nodes, key, token, ttl, 1)
-}
-
-// acquireAtLeast is Acquire with a lower bound for the fence. A gap between fences is harmless.
-func acquireAtLeast(ctx context.Context, nodes []redis.UniversalClient, key, token string,
-	ttl time.Duration, floor int64) (grant Grant, acquired bool, err error) {
 	if err := checkTTL(ttl); err != nil {
 		return Grant{}, false, err
 	}
@@ -137,7 +142,7 @@ func acquireAtLeast(ctx context.Context, nodes []redis.UniversalClient, key, tok
 	grant.Deadline = validUntil(time.Now(), ttl)
 	votes, err := broadcast(ctx, nodes, acquireScript, keys, token, ttl.Milliseconds())
 	if len(votes) >= quorum(nodes) {
-		grant.Fence = max(slices.Max(votes), floor)
+		grant.Fence = max(slices.Max(votes), fenceFloor())
 		if grant.Fence > maxFence {
 			err = fmt.Errorf("counter %s is too large: it must stay below 2^53", keys[1])
 		} else {
@@ -294,7 +299,7 @@ func TryLock(ctx context.Context, nodes []redis.UniversalClient, name string,
 		}
 	}
 	key, token := "lock:"+name, rand.Text()
-	grant, acquired, err := acquireAtLeast(ctx, nodes, key, token, ttl, fenceFloor())
+	grant, acquired, err := Acquire(ctx, nodes, key, token, ttl)
 	if err != nil {
 		return nil, err
 	}
@@ -307,16 +312,6 @@ func TryLock(ctx context.Context, nodes []redis.UniversalClient, name string,
 	return &Lease{
 		nodes: nodes, key: key, token: token, fence: grant.Fence, ctx: leaseCtx, stop: stopWatching,
 	}, nil
-}
-
-// fenceFloor returns the microseconds since 2025. Nodes that lose data would repeat their fences,
-// but by then the clock has moved on. The order of the fences still comes from the counters.
-func fenceFloor() int64 {
-	// All clients must use the same epoch.
-	epoch := time.Date(2025, time.January, 1, 0, 0, 0, 0, time.UTC)
-	// Even a clock in the far future must leave room to count.
-	const limit = 1 << 52
-	return min(time.Since(epoch).Microseconds(), limit)
 }
 
 // A Lease is a held lock. It is renewed until it is released or lost, so call Run or Unlock, once.

@@ -509,6 +509,19 @@ func TestFenceIncreasesWhicheverNodeIsDown(t *testing.T) {
 	})
 }
 
+// The virtual clock does not move between A and B, so only the counter can order them.
+func TestFenceIsTheHigherOfClockAndCounter(t *testing.T) {
+	server := miniredis.RunT(t)
+	synctest.Test(t, func(t *testing.T) {
+		startIn2030()
+		nodes := []redis.UniversalClient{connect(t, server)}
+		clock := time.Since(time.Date(2025, time.January, 1, 0, 0, 0, 0, time.UTC)).Microseconds()
+		assert.Equal(t, clock, acquireFence(t, nodes, "A"))
+		server.Del(key)
+		assert.Equal(t, clock+1, acquireFence(t, nodes, "B"))
+	})
+}
+
 // A node that has lost the key could otherwise accept one fencing token from two clients.
 func TestSettleNeedsTheKey(t *testing.T) {
 	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
@@ -638,7 +651,8 @@ func TestLaterHolderWinsWhicheverWriteStartsFirst(t *testing.T) {
 	assert.Equal(t, "later", value)
 }
 
-// simulate runs test in virtual time, with clients of three new in-process Redis servers.
+// simulate runs test in virtual time, with clients of three new in-process Redis servers. The
+// clock starts in 2000, when fenceFloor is negative, so the fences are 1, 2, 3.
 func simulate(t *testing.T,
 	test func(*testing.T, []*miniredis.Miniredis, []redis.UniversalClient)) {
 	// Outside the bubble, or their listeners would stop the clock.
@@ -650,6 +664,20 @@ func simulate(t *testing.T,
 		}
 		test(t, servers, nodes)
 	})
+}
+
+// startIn2030 advances the virtual clock to a date at which fences have their real size. Call it
+// before connect, or the client's background timers fire for 30 years.
+func startIn2030() {
+	time.Sleep(time.Until(time.Date(2030, time.January, 1, 0, 0, 0, 0, time.UTC)))
+}
+
+// acquireFence acquires the lock, which must be free, and returns the fence.
+func acquireFence(t *testing.T, nodes []redis.UniversalClient, token string) int64 {
+	grant, acquired, err := failover.Acquire(t.Context(), nodes, key, token, ttl)
+	require.NoError(t, err)
+	require.True(t, acquired)
+	return grant.Fence
 }
 
 func connect(t *testing.T, server *miniredis.Miniredis) *redis.Client {

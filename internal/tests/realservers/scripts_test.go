@@ -80,18 +80,19 @@ func TestSmallLockRaisesALaggingCounter(t *testing.T) {
 	ahead, behind := startWithUser(t, rules), startWithUser(t, rules)
 	nodes := []redis.UniversalClient{restrictedClient(t, ahead), restrictedClient(t, behind)}
 
+	const highest int64 = 1 << 52 // far ahead of the clock
 	var counter string
 	var grant failover.Grant
 	err := testenv.RetryTimeouts(ctx, testenv.NodeTimeout, func() (err error) {
 		key := "lock:" + rand.Text() // An attempt that times out can leave its key.
 		counter = "fence:{" + key + "}"
-		require.NoError(t, ahead.Set(ctx, counter, 41, 0).Err())
+		require.NoError(t, ahead.Set(ctx, counter, highest, 0).Err())
 		grant, _, err = failover.Acquire(ctx, nodes, key, "A", ttl)
 		return err
 	})
 	require.NoError(t, err)
-	assert.EqualValues(t, 42, grant.Fence)
-	assert.Equal(t, "42", behind.Get(ctx, counter).Val())
+	assert.Equal(t, highest+1, grant.Fence)
+	assert.Equal(t, "4503599627370497", behind.Get(ctx, counter).Val())
 }
 
 func TestStorageRejectsAWriteAfterALaterRead(t *testing.T) {

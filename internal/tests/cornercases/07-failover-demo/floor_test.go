@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	storage "example.com/redislock/07-failover-demo"
 	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/sim"
@@ -50,7 +51,9 @@ func (f *fixture) loseCounters() {
 // Stored fences depend on the epoch and the unit, so neither may ever change.
 func TestFenceIsAtLeastTheMicrosecondsSince2025(t *testing.T) {
 	forBothLocks(t, 2026, func(f *fixture, ch locks.Chapter) {
-		assert.Equal(f, (365 * 24 * time.Hour).Microseconds(), f.nextFence(ch))
+		start, fence := (365 * 24 * time.Hour).Microseconds(), f.nextFence(ch)
+		assert.GreaterOrEqual(f, fence, start)
+		assert.Less(f, fence, start+1000, "the acquire takes less than a millisecond")
 	})
 }
 
@@ -65,17 +68,29 @@ func TestFenceRisesAfterAllCountersAreLost(t *testing.T) {
 }
 
 // A client whose clock is an hour ahead has raised the counters. The others continue from there,
-// but if the counters are lost within that hour, their fences go back.
+// but if the counters are lost within that hour, the storage rejects them until it is over.
 func TestFastClockMattersOnlyAfterALoss(t *testing.T) {
 	forBothLocks(t, 2030, func(f *fixture, ch locks.Chapter) {
+		db := f.AddClient("B", f.AddNode("storage")).Redis()
+		accepts := func(fence int64) bool {
+			accepted, err := storage.Write(ctx, db, "order:1", "paid", fence)
+			require.NoError(f, err)
+			return accepted
+		}
 		ahead := f.nextFence(ch) + time.Hour.Microseconds()
+		require.True(f, accepts(ahead))
 		for _, node := range f.nodes {
 			node.Set(counterKey, fmt.Sprint(ahead), noTTL)
 		}
 		assert.Equal(f, ahead+1, f.nextFence(ch))
 
+		f.AdvanceTo(time.Minute)
 		f.loseCounters()
-		assert.Less(f, f.nextFence(ch), ahead)
+		assert.False(f, accepts(f.nextFence(ch)))
+		f.AdvanceTo(time.Hour - time.Second)
+		assert.False(f, accepts(f.nextFence(ch)))
+		f.AdvanceTo(time.Hour + time.Second)
+		assert.True(f, accepts(f.nextFence(ch)))
 	})
 }
 
