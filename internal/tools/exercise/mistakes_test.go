@@ -150,6 +150,8 @@ var causes = map[string]string{
 	"nested acquire adds no hold":       "A nested Acquire does not add",
 	"wrong value in the lock's key":     "another value than the token",
 	"fence not returned":                "does not return the counter",
+	"floor not stored":                  "without storing it",
+	"floor stored by a bare SET":        "check the token",
 	"value stored before the check":     "before it checks the fence",
 	"fence stored before the check":     "before it checks the fence",
 	"Acquire's reply == 1":              "If you compare Result()",
@@ -816,6 +818,26 @@ var mistakes = map[string][]mistake{
 	"07": {
 		{"timestamp as token", "Every holder gets a positive fence", []edit{
 			{"Acquire", "Fence: fence", "Fence: time.Now().UnixNano()"},
+		}},
+		{"floor not stored", "Every holder gets a positive fence", []edit{
+			{"Acquire", "Fence: fence", "Fence: max(fence, fenceFloor())"},
+		}},
+		{"floor stored by a bare SET", "a key is evicted before a command", []edit{
+			{"Acquire", "if !time.Now()", `fence = max(fence, fenceFloor())
+				if err := nodes[0].Set(ctx, keys[1], fence, 0).Err(); err != nil {
+					return Grant{}, false, err
+				}
+				if !time.Now()`},
+		}},
+		{"fence rounded by Write", "fences of 16 digits", []edit{
+			{"writeScript", "'fence', fence,", "'fence', string.format('%.14g', tonumber(fence)),"},
+		}},
+		{"fence rounded by Read", "fences of 16 digits", []edit{
+			{"readScript", "'fence', fence)", "'fence', string.format('%.14g', tonumber(fence)))"},
+		}},
+		{"fence cut to 32 bits", "fences of 16 digits", []edit{
+			{"Read", "name}, fence)", "name}, int32(fence))"},
+			{"Write", "name}, fence,", "name}, int32(fence),"},
 		}},
 		{"SET's reply compared with 'OK'", "Acquire creates a key that expires after ttl", []edit{
 			{"acquireScript", "'PX', ttl)", "'PX', ttl) == 'OK'"},

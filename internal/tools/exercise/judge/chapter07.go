@@ -55,6 +55,7 @@ func (s Lock07[Grant]) requirements() []requirement {
 		[]requirement{
 			{"Write rejects a fence of 0, even for a new name", data.rejectsZero},
 			{"The storage never forgets a value or a fence", data.neverForgets},
+			{"The storage tells apart fences of 16 digits that differ by one", data.keepsAllDigits},
 		},
 	)
 }
@@ -81,8 +82,9 @@ func (l lock) fenceIncreases(tr *trial) {
 	tr.suspect("Acquire stores another value than the token in the lock's key.")
 	first := l.mustAcquire(tr, tr.a)
 	tr.expectHolder(tr.node, first)
-	tr.suspect("Acquire does not return the counter's new value, resets the counter, or uses a " +
-		"clock. INCR a second key, which all holders share.")
+	tr.suspect("Acquire does not return the counter's new value, resets the counter, or returns " +
+		"the clock's reading without storing it in the counter. INCR a second key, which all " +
+		"holders share.")
 	if first.fence <= 0 {
 		tr.fail("The first fence is %d; want a positive number.", first.fence)
 	}
@@ -132,7 +134,8 @@ func (l lock) ordersDespiteLateEviction(tr *trial) {
 // overtakePausedAcquire lets B acquire the lock and lose it again while A is paused in Acquire.
 func (l lock) overtakePausedAcquire(tr *trial, loseKey func()) {
 	tr.suspect("The fence is issued after the lock is acquired, by a second command or in Go. " +
-		"INCR the counter in the script that sets the key.")
+		"INCR the counter in the script that sets the key. A second command that raises the " +
+		"counter must be a script, and check the token.")
 	holdA := tr.a.newHold()
 	paused := l.acquire(tr, holdA)
 	loseKey()

@@ -177,6 +177,25 @@ func (s storage) neverForgets(tr *trial) {
 	s.write(tr, tr.b, "stale", currentFence).expect(false, "A has read with a higher fence")
 }
 
+// keepsAllDigits cannot expose Lua's tostring, which rounds in Redis but not in miniredis.
+func (s storage) keepsAllDigits(tr *trial) {
+	tr.suspect("Read or Write rounds the fence, or cuts it to 32 bits. Pass it as an int64, and " +
+		"store the string that the script received.")
+	const fence = 1 << 52
+	s.mustWrite(tr, tr.a, "first", fence)
+	tr.suspectLastCall()
+	s.mustWrite(tr, tr.a, "second", fence)
+
+	s.read(tr, tr.b, fence+1, new(string)).result()
+	tr.suspectLastCall()
+	s.write(tr, tr.a, "stale", fence).expect(false, "B has read with a higher fence")
+	s.mustWrite(tr, tr.b, "new", fence+1)
+
+	s.mustWrite(tr, tr.a, "newer", fence+2)
+	tr.suspectLastCall()
+	s.write(tr, tr.b, "stale", fence+1).expect(false, "A has written with a higher fence")
+}
+
 func (s storage) readReturnsErrors(tr *trial) {
 	tr.expectErrors(func() *call { return s.read(tr, tr.a, currentFence, new(string)) })
 }

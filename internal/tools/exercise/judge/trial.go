@@ -42,6 +42,7 @@ type trial struct {
 func (tr *trial) run(t *testing.T, scenario func(*trial)) {
 	defer tr.recoverLeak()
 	sim.Run(t, func(w *sim.World) {
+		w.StartIn(2030) // In 2000, chapter 07's fenceFloor would be negative and have no effect.
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
 		tr.ctx = ctx

@@ -11,6 +11,7 @@ import (
 	ch03 "example.com/redislock/03-safe-release"
 	ch04 "example.com/redislock/04-watchdog"
 	ch05 "example.com/redislock/05-reentrant"
+	ch07 "example.com/redislock/07-failover-demo"
 )
 
 // While Redis hangs, these renewals fill the pool, and the later ones wait for a connection.
@@ -75,4 +76,31 @@ func TestAcquireMayUseACheckedPcall(t *testing.T) {
 		return rdb.Eval(ctx, script, []string{key}, token, ttl.Milliseconds()).Bool()
 	}
 	expectAccepted(t, Lock03{acquire, ch03.Release})
+}
+
+// The reference solution has no floor, and the chapter's lock.go stores it in a second round.
+func TestAcquireScriptMayRaiseTheCounterToAClock(t *testing.T) {
+	const clientsClock, serversClock = "ARGV[3]", "redis.call('TIME')[1] .. '000000'"
+	for _, floor := range []string{clientsClock, serversClock} {
+		script := `
+			local floor = ` + floor + `
+			if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
+				if redis.call('INCR', KEYS[2]) < tonumber(floor) then
+					redis.call('SET', KEYS[2], floor)
+				end
+			end
+			return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('GET', KEYS[2]) or 0`
+		acquire := func(ctx context.Context, nodes []redis.UniversalClient, key, token string,
+			ttl time.Duration) (ch07.Grant, bool, error) {
+			now := time.Now()
+			fence, err := nodes[0].Eval(ctx, script, []string{key, key + ":fence"},
+				token, ttl.Milliseconds(), now.UnixMicro()).Int64()
+			grant := ch07.Grant{Fence: fence, Deadline: now.Add(ttl - ttl/50)}
+			if !time.Now().Before(grant.Deadline) {
+				return grant, false, errors.New("late reply")
+			}
+			return grant, fence > 0, err
+		}
+		expectAccepted(t, Lock07[ch07.Grant]{acquire, ch07.Read, ch07.Write})
+	}
 }
