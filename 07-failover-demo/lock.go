@@ -290,6 +290,8 @@ func interruption(ctx context.Context, err error) error {
 // TryLock acquires the named lock and starts its watchdog, or returns ErrBusy. Its ctx limits only
 // the acquisition. Unlike Acquire, it takes a name and adds a prefix to get the key.
 //
+// Every name leaves a counter in Redis, so check that an ID exists before you lock it.
+//
 // Simultaneous callers can split the votes, and then all get ErrBusy although none has the lock.
 func TryLock(ctx context.Context, nodes []redis.UniversalClient, name string,
 	ttl time.Duration) (*Lease, error) {

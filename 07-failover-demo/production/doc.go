@@ -40,8 +40,10 @@
 //   - A fencing token protects only a storage that checks it.
 //   - If a key expires during an acquisition, that acquisition can complete after a later one,
 //     with a smaller token, which the storage rejects.
-//   - If nodes lose their counters, tokens continue from the client's clock, in microseconds since
-//     2025. They can go back or repeat if an earlier client's clock was ahead of that.
+//   - A token is the counter or the client's clock in microseconds since 2025, whichever is higher.
+//     If nodes lose their counters, tokens can go back or repeat if an earlier client's clock was
+//     ahead of the next one's.
+//   - Every name leaves a counter on each node, so check that an ID exists before locking it.
 //   - The lock is not reentrant: a nested Lock of the same name waits for itself.
 //
 // Start reading at fence.go and guard.go.

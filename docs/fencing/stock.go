@@ -1,8 +1,5 @@
-// Package fencing shows how a PostgreSQL table checks the fencing tokens of chapter 07.
-//
-// A lock holder claims a row with its token when it reads, and writes only if the row still has
-// that token. Checking the token on the write alone is not enough: a stale holder could write
-// between the new holder's read and write, and that update would be lost.
+// Package fencing shows how PostgreSQL checks the fencing tokens, or fences, of chapter 07, and how
+// to delete that lock's old counters. README.md explains both.
 package fencing
 
 import (
@@ -12,7 +9,7 @@ import (
 	"fmt"
 )
 
-// Schema creates the table. The fence column holds the highest token that has claimed the row.
+// Schema creates the table. The fence column holds the highest fence that has claimed the row.
 const Schema = `CREATE TABLE stock (
   item   text PRIMARY KEY,
   amount bigint NOT NULL,
@@ -33,13 +30,13 @@ UPDATE stock SET amount = $3
 // start over only if the work is idempotent.
 var ErrRejected = errors.New("stale or unclaimed fencing token, or no such item")
 
-// Claim returns the amount in stock, and makes the row reject all lower tokens from now on.
-func Claim(ctx context.Context, db *sql.DB, item string, token int64) (int64, error) {
-	if token < 1 {
-		return 0, fmt.Errorf("claim %q: fencing token %d is not positive", item, token)
+// Claim returns the amount in stock, and makes the row reject all lower fences from now on.
+func Claim(ctx context.Context, db *sql.DB, item string, fence int64) (int64, error) {
+	if fence < 1 {
+		return 0, fmt.Errorf("claim %q: fencing token %d is not positive", item, fence)
 	}
 	var amount int64
-	err := db.QueryRowContext(ctx, claimSQL, item, token).Scan(&amount)
+	err := db.QueryRowContext(ctx, claimSQL, item, fence).Scan(&amount)
 	if errors.Is(err, sql.ErrNoRows) {
 		err = ErrRejected
 	}
@@ -49,12 +46,13 @@ func Claim(ctx context.Context, db *sql.DB, item string, token int64) (int64, er
 	return amount, nil
 }
 
-// Write stores a new amount if token is the last one that has claimed the row.
-func Write(ctx context.Context, db *sql.DB, item string, token, amount int64) error {
-	if token < 1 {
-		return fmt.Errorf("write %q: fencing token %d is not positive", item, token)
+// Write stores a new amount if fence is the last one that has claimed the row. Write only once for
+// each fence, because a delayed duplicate of one write could undo the next.
+func Write(ctx context.Context, db *sql.DB, item string, fence, amount int64) error {
+	if fence < 1 {
+		return fmt.Errorf("write %q: fencing token %d is not positive", item, fence)
 	}
-	result, err := db.ExecContext(ctx, writeSQL, item, token, amount)
+	result, err := db.ExecContext(ctx, writeSQL, item, fence, amount)
 	if err != nil {
 		return fmt.Errorf("write %q: %w", item, err)
 	}
