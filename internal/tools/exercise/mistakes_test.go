@@ -822,7 +822,7 @@ var mistakes = map[string][]mistake{
 		{"floor not stored", "Every holder gets a positive fence", []edit{
 			{"Acquire", "Fence: fence", "Fence: max(fence, fenceFloor())"},
 		}},
-		{"floor stored by a bare SET", "a key is evicted before a command", []edit{
+		{"floor stored by a bare SET", "the lock is lost before a command", []edit{
 			{"Acquire", "if !time.Now()", `fence = max(fence, fenceFloor())
 				if err := nodes[0].Set(ctx, keys[1], fence, 0).Err(); err != nil {
 					return Grant{}, false, err
@@ -872,13 +872,13 @@ var mistakes = map[string][]mistake{
 		{"counter in the process", "a client pauses before a reply",
 			append(setThenFence("last++; grant.Fence = last"), processCounter)},
 		{"SET then INCR within the deadline",
-			"a key is evicted before a command", []edit{
+			"the lock is lost before a command", []edit{
 				{"Acquire", "if err != nil ||", `
 					if fence > 0 { fence, err = nodes[0].Incr(ctx, "fence").Result() }
 					if err != nil ||`},
 			}},
 		{"counter in the process within the deadline",
-			"a key is evicted before a reply", []edit{
+			"the lock is lost before a reply", []edit{
 				{"Acquire", "return Grant{Fence: fence", "last++; return Grant{Fence: last"},
 				processCounter,
 			}},

@@ -37,9 +37,9 @@ func (s Lock07[Grant]) requirements() []requirement {
 	// An Acquire that checks its deadline fails after any long pause, which hides a wrong order.
 	// Eviction takes no time.
 	evictions := []requirement{
-		{"A later holder gets a higher fence, even if a key is evicted before a command",
+		{"A later holder gets a higher fence, even if the lock is lost before a command",
 			l.ordersDespiteEarlyEviction},
-		{"A later holder gets a higher fence, even if a key is evicted before a reply",
+		{"A later holder gets a higher fence, even if the lock is lost before a reply",
 			l.ordersDespiteLateEviction},
 	}
 	return slices.Concat(
