@@ -39,7 +39,7 @@
 //   - A failover to a replica that has not received the key loses the lock. If the replica has
 //     missed an Extend to a longer TTL, the key can expire while the lock's context is still valid.
 //   - Goroutines that share an owner do not exclude each other.
-//   - A nested acquisition's longer TTL stays on the key until the outer lease is renewed.
+//   - A nested acquisition's longer TTL stays on the key until the outer lease is renewed twice.
 //   - A delayed duplicate of an acquire that succeeded adds a token that nothing releases. It
 //     blocks other owners until this one neither holds nor acquires the lock for a whole TTL.
 //

@@ -35,6 +35,10 @@ type Lease struct {
 	// is unknown. It can still be executed at any time, overwriting a TTL confirmed since.
 	maxTrustedTTL time.Duration
 
+	// mustShorten means that the key's TTL may be longer than the lease's, as after a failed Extend
+	// or a nested lock. That would block other clients after a crash, so a renewal must shorten it.
+	mustShorten bool
+
 	releaseSem     chan struct{} // held during SendRelease; unlike a mutex, waiting can time out
 	releaseSettled bool          // Redis has replied to the release
 	releaseErr     error         // the result, once settled

@@ -32,9 +32,9 @@ return redis.call('PTTL', key)`
 // and a SET could recreate an expired one. With a TTL below 1, PEXPIRE would delete the key and
 // still reply 1.
 //
-// It shortens the TTL only on request, so that a delayed renewal cannot undo a later Extend. It
-// rewrites a TTL that it keeps, so that a demoted primary replies READONLY. That takes a string,
-// because Redis 7.2.4 turns the number 100000000 into 1e+8 and then rejects it.
+// It shortens the TTL only on request, so that an ordinary renewal that arrives late cannot cut an
+// extended lease short. It rewrites a TTL that it keeps, so that a demoted primary replies READONLY.
+// That takes a string, because Redis 7.2.4 turns the number 100000000 into 1e+8 and then rejects it.
 const extendScript = `-- extend: 1 extended, 2 kept a longer TTL, 0 no such key, -1 not ours
 local key, token, ttl, mayShorten = KEYS[1], ARGV[1], ARGV[2], ARGV[3]
 local holder = redis.call('GET', key)

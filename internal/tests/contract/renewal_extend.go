@@ -266,39 +266,39 @@ var extendCases = []testCase{
 	},
 	{
 		name: "W2_renewal_undoes_an_unconfirmed_longer_ttl",
-		description: "An Extend to an hour fails, but arrives later. The next renewal restores the " +
-			"old TTL, so that a crash does not block the lock for an hour.",
+		description: "An Extend to an hour fails, but arrives later. The next renewal finds that " +
+			"TTL, and the one after it restores the old one.",
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			leaveAnHour(t, a, a.mustAcquire(key))
-			t.advanceTo(ttl/3 + time.Second)
+			t.advanceTo(2*ttl/3 + time.Second)
 			assert.LessOrEqual(t, t.server.TTL(redisKey), ttl)
 		},
 	},
 	{
 		name: "W2_slow_link_keeps_a_lock_with_a_longer_ttl",
-		description: "Restoring the TTL takes a second round trip. A lock survives a link that " +
-			"leaves time for only one.",
+		description: "A renewal that finds a longer TTL needs no second round trip, for which a " +
+			"slow link would leave no time.",
 		run: func(t *fixture) {
 			a := t.newClient("A")
 			lock := a.mustAcquire(key)
 			leaveAnHour(t, a, lock)
-			a.addLatency(4 * time.Second)
+			a.addLatency(5500 * time.Millisecond)
 			t.advanceTo(2 * time.Minute)
 			assert.NoError(t, lock.cause())
+			assert.LessOrEqual(t, t.server.TTL(redisKey), ttl)
 		},
 	},
 	{
-		name: "W7_restoring_the_ttl_respects_the_max_hold",
-		description: "The second round trip of a renewal that finds a longer TTL does not move the " +
-			"deadline beyond WithMaxHold.",
+		name:        "W7_restoring_the_ttl_respects_the_max_hold",
+		description: "Restoring the TTL does not move the deadline beyond WithMaxHold.",
 		run: func(t *fixture) {
 			const maxHold = 35 * time.Second
 			a := t.newClient("A").withOptions(locks.Options{MaxHold: maxHold})
 			lock := a.mustAcquire(key)
 			t.server.Set(redisKey, t.server.Value(redisKey), time.Hour)
 			a.addLatency(2 * time.Second)
-			t.advanceTo(15 * time.Second)
+			t.advanceTo(25 * time.Second)
 			assert.LessOrEqual(t, t.server.TTL(redisKey), ttl)
 			assert.LessOrEqual(t, t.now()+lock.remaining(), maxHold)
 		},

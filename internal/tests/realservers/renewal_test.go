@@ -30,7 +30,8 @@ func TestRenewalShortensALongerTTLUnderTheDocumentedACL(t *testing.T) {
 		admin := startWithUser(t, documentedRules(ch))
 		lease := holdWithLongerTTL(t, restrictedLocker(t, ch, []*redis.Client{admin}), admin)
 
-		require.NoError(t, lease.Extend(ctx, 2*time.Hour), ch.Name())
+		require.NoError(t, lease.Extend(ctx, 2*time.Hour), "%s finds the longer TTL", ch.Name())
+		require.NoError(t, lease.Extend(ctx, 2*time.Hour), "%s shortens it", ch.Name())
 		assert.InDelta(t, 120, admin.PTTL(ctx, lockKey).Val().Minutes(), 1, ch.Name())
 		assert.Empty(t, redistest.Denials(t, admin))
 	}

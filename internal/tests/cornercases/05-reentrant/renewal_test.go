@@ -60,9 +60,8 @@ func TestDelayedRenewalDoesNotShortenInnerTTL(t *testing.T) {
 	})
 }
 
-// A renewal is delayed while a long inner lock is acquired and released. It then resets the key to
-// the outer TTL, so the outer deadline must not rely on the inner one, whether or not the renewal
-// has timed out.
+// A renewal is delayed while a long inner lock is acquired and released. It leaves the longer TTL,
+// which a later renewal shortens, so the outer deadline must not rely on it.
 func TestOuterDeadlineAllowsForDelayedRenewal(t *testing.T) {
 	for name, unlockAt := range map[string]time.Duration{
 		"still awaited": 10*time.Second + 500*time.Millisecond,
@@ -76,10 +75,11 @@ func TestOuterDeadlineAllowsForDelayedRenewal(t *testing.T) {
 				f.AdvanceTo(unlockAt)
 				require.NoError(f, inner.Unlock(ctx))
 				late.Deliver()
-				require.Equal(f, ttl, f.node.TTL(redisKey))
+				require.Greater(f, f.node.TTL(redisKey), 59*time.Minute)
 				f.AdvanceTo(unlockAt + 100*time.Millisecond)
-				require.LessOrEqual(f, time.Until(f.outer.Until()), f.node.TTL(redisKey))
+				require.LessOrEqual(f, time.Until(f.outer.Until()), ttl)
 				f.AdvanceTo(2 * time.Minute)
+				require.LessOrEqual(f, f.node.TTL(redisKey), ttl)
 				require.NoError(f, f.outer.Context().Err(), "the outer lock is still renewed")
 			})
 		})

@@ -47,17 +47,18 @@ func TestLongerInnerTTLExtendsTheKey(t *testing.T) {
 	})
 }
 
-// After a long inner lock is released, the next renewal restores the outer TTL. A crash then blocks
-// others only for that TTL, and a loss is detected at the outer lock's interval.
+// After a long inner lock is released, the next renewal finds its TTL, and the one after it restores
+// the outer TTL. A crash then blocks others only for that TTL, and a loss is detected at the outer
+// lock's interval.
 func TestOuterTTLReturnsAfterInnerUnlock(t *testing.T) {
 	withOuterLock(t, func(f *fixture) {
 		inner := f.mustAcquire(time.Hour)
 		f.AdvanceTo(12 * time.Second)
 		require.NoError(f, inner.Unlock(ctx))
-		f.AdvanceTo(25 * time.Second)
+		f.AdvanceTo(31 * time.Second)
 		require.LessOrEqual(f, f.node.TTL(redisKey), ttl)
 		f.node.Delete(redisKey)
-		f.AdvanceTo(36 * time.Second)
+		f.AdvanceTo(41 * time.Second)
 		requireLost(f, f.outer, reentrant.ErrExpired)
 	})
 }
@@ -104,8 +105,8 @@ func TestExtendShortensOnlyTheLastHandle(t *testing.T) {
 		require.LessOrEqual(f, time.Until(f.outer.Until()), 10*time.Second)
 		require.NoError(f, inner.Unlock(ctx))
 		require.ErrorIs(f, inner.Extend(ctx, time.Hour), reentrant.ErrNotHeld)
-		require.NoError(f, f.outer.Extend(ctx, time.Minute))
-		require.Equal(f, time.Minute, f.node.TTL(redisKey), "no other handle is left")
+		require.NoError(f, f.outer.Extend(ctx, 5*time.Second))
+		require.Equal(f, 5*time.Second, f.node.TTL(redisKey), "no other handle is left")
 	})
 }
 
