@@ -91,7 +91,7 @@ func (l *Lease) AwaitRollback(ctx context.Context) {
 func (l *Lease) rollback(ctx context.Context) {
 	req := l.AcquireRequest
 	req.AwaitAbandonedSends() // the release must not overtake the acquire
-	l.server.rollbacks.run(ctx, req.SentAt, l.call.Options.newCleanupPolicy(), l.releaseAndWait)
+	l.server.rollBack(ctx, req.SentAt, l.call.Options, l.releaseAndWait)
 	l.OnOrphan() // again, because the reentrant lock remembers only the latest orphans
 }
 

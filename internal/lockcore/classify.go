@@ -112,13 +112,14 @@ func isProxyReply(err error) bool {
 	return !unicode.IsUpper(first)
 }
 
-// mayBeFromProxy reports whether err is an error reply that is neither a known refusal nor a
-// redirect. A proxy can word a brief failure like that, as in "ERR backend connection reset".
+// mayBeFromProxy reports whether err looks like an error of Redis, but is neither a known refusal
+// nor a redirect. A proxy can word a brief failure like that, as in "ERR backend connection reset".
 func mayBeFromProxy(err error) bool {
 	if !errors.As(err, new(redis.Error)) || hasAnyPrefix(err, redirects) {
 		return false
 	}
-	return classify(err).mayHaveRun
+	class := classify(err)
+	return class.mayHaveRun && !class.retryable
 }
 
 // isConnectError reports whether go-redis got no connection, and therefore sent nothing.

@@ -17,14 +17,14 @@ func (l *Lease) Release(ctx context.Context) error {
 	}
 	worthRetrying := isRetryable(err) || mayBeFromProxy(err)
 	if worthRetrying && l.inBackground.CompareAndSwap(false, true) {
-		go l.releaseInBackground(ctx)
+		go l.releaseInBackground(ctx, err)
 	}
 	return err
 }
 
-// releaseInBackground retries a failed release. It uses only the values of ctx, and leaves the
-// result for the next call of Release.
-func (l *Lease) releaseInBackground(ctx context.Context) {
+// releaseInBackground retries a release that has failed with err. It uses only the values of ctx,
+// and leaves the result for the next call of Release.
+func (l *Lease) releaseInBackground(ctx context.Context, err error) {
 	defer l.inBackground.Store(false)
 
 	// The timeout starts short, for a silent connection, and grows, for a slow one. The queue's
@@ -37,7 +37,7 @@ func (l *Lease) releaseInBackground(ctx context.Context) {
 		return l.tryRelease(ctx)
 	}
 	ctx = context.WithoutCancel(ctx)
-	l.server.rollbacks.retryInTurn(ctx, l.valid.Start, l.call.Options.newCleanupPolicy(), attempt)
+	l.server.retryRelease(ctx, l.valid.Start, l.call.Options, err, attempt)
 }
 
 // tryRelease makes one attempt to release. Once Redis has replied, later calls return the same

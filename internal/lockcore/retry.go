@@ -18,9 +18,9 @@ func (o *Options) newRetryPolicy() retryPolicy {
 	return retryPolicy{shouldRetry: isRetryable, backoff: o.newBackoff()}
 }
 
-// newCleanupPolicy returns the policy for releases in the background. It also retries an error that
-// may be a proxy's, but only briefly: a lasting one would keep the other releases waiting.
-func (o *Options) newCleanupPolicy() retryPolicy {
+// newProxyErrorPolicy returns a policy that also retries an error that may be a proxy's, but only
+// briefly: a lasting one would keep the other releases waiting.
+func (o *Options) newProxyErrorPolicy() retryPolicy {
 	limit := time.Now().Add(UnlockTimeout)
 	shouldRetry := func(err error) bool {
 		return isRetryable(err) || (mayBeFromProxy(err) && time.Now().Before(limit))

@@ -2,6 +2,7 @@ package lockcore
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 )
@@ -32,28 +33,41 @@ func newRollbackQueue() *rollbackQueue {
 	return &rollbackQueue{turn: make(chan struct{}, 1)}
 }
 
-// run rolls back an acquire that began at the given time. It makes one attempt at once. Retries
-// wait for their turn, because a leftover key is better than more load on a failing server.
-// It uses only the values of ctx.
-func (q *rollbackQueue) run(
-	ctx context.Context, began time.Time, policy retryPolicy, attempt func(context.Context) error,
+// rollBack releases the key of an acquire that began at the given time. It makes one attempt at
+// once. Retries wait for their turn, because a leftover key is better than more load on a failing
+// server. It uses only the values of ctx.
+func (s *Server) rollBack(
+	ctx context.Context, began time.Time, opts *Options, attempt func(context.Context) error,
 ) {
 	ctx = context.WithoutCancel(ctx)
 	firstCtx, cancel := context.WithTimeout(ctx, UnlockTimeout)
 	defer cancel()
-	if policy.shouldRetry(attempt(firstCtx)) {
-		q.retryInTurn(ctx, began, policy, attempt)
+	s.retryRelease(ctx, began, opts, attempt(firstCtx), attempt)
+}
+
+// retryRelease repeats an attempt that has failed with err, if that may help. It ignores the
+// result, because the TTL is the fallback.
+func (s *Server) retryRelease(
+	ctx context.Context, began time.Time, opts *Options, err error,
+	attempt func(context.Context) error,
+) {
+	if isRetryable(err) {
+		err = s.afterOutage.retryInTurn(ctx, began, opts.newRetryPolicy(), attempt)
+	}
+	if mayBeFromProxy(err) {
+		_ = s.afterProxyError.retryInTurn(ctx, began, opts.newProxyErrorPolicy(), attempt)
 	}
 }
 
-// retryInTurn waits for its turn and retries attempt, unless the queue is full or the time runs
-// out. Errors are ignored, because the TTL is the fallback.
+var errQueueFull = errors.New("too many releases are being retried")
+
+// retryInTurn waits for its turn and retries attempt, unless the queue is full or the time runs out.
 func (q *rollbackQueue) retryInTurn(
 	ctx context.Context, began time.Time, policy retryPolicy, attempt func(context.Context) error,
-) {
+) error {
 	time.Sleep(backgroundDelay)
 	if !q.join(began) {
-		return
+		return errQueueFull
 	}
 	defer q.leave()
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
@@ -61,8 +75,9 @@ func (q *rollbackQueue) retryInTurn(
 	select {
 	case q.turn <- struct{}{}:
 		defer func() { <-q.turn }()
-		_ = policy.retry(ctx, attempt)
+		return policy.retry(ctx, attempt)
 	case <-ctx.Done():
+		return ctx.Err()
 	}
 }
 

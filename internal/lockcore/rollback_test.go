@@ -12,10 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func defaultRetryPolicy() retryPolicy {
-	opts := DefaultOptions()
-	return opts.newRetryPolicy()
-}
+var defaultOptions = DefaultOptions()
 
 // While Redis hangs, rollbacks occupy one connection and a bounded number of goroutines.
 func TestRollbackQueueIsBounded(t *testing.T) {
@@ -27,13 +24,13 @@ func TestRollbackQueueIsBounded(t *testing.T) {
 			<-ctx.Done()
 			return retryableError{ctx.Err()}
 		}
-		q := newRollbackQueue()
+		s := NewServer(nil)
 		began := time.Now()
 		for range 2 * maxQueuedRollbacks {
 			running.Add(1)
 			go func() {
 				defer running.Add(-1)
-				q.run(t.Context(), began, defaultRetryPolicy(), hang)
+				s.rollBack(t.Context(), began, &defaultOptions, hang)
 			}()
 		}
 
@@ -48,11 +45,11 @@ func TestRollbackQueueIsBounded(t *testing.T) {
 // Without a ReadTimeout, a release can keep its turn indefinitely. The others still give up.
 func TestQueuedRollbackTimesOutWithoutItsTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := newRollbackQueue()
-		q.turn <- struct{}{}
+		s := NewServer(nil)
+		s.afterOutage.turn <- struct{}{}
 		start := time.Now()
 		fail := func(context.Context) error { return retryableError{io.EOF} }
-		q.run(t.Context(), start, defaultRetryPolicy(), fail)
+		s.rollBack(t.Context(), start, &defaultOptions, fail)
 		assert.Equal(t, backgroundDelay+cleanupTimeout, time.Since(start))
 	})
 }
@@ -72,10 +69,10 @@ func TestFullRollbackQueueAcceptsOnlyOlderAcquires(t *testing.T) {
 // Each rollback passes on its turn and its place, so the queue works for more than one outage.
 func TestRollbackQueueIsReusable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := newRollbackQueue()
+		s := NewServer(nil)
 		for i := range maxQueuedRollbacks + 1 {
 			calls := 0
-			q.run(t.Context(), time.Now(), defaultRetryPolicy(), func(context.Context) error {
+			s.rollBack(t.Context(), time.Now(), &defaultOptions, func(context.Context) error {
 				calls++
 				if calls == 1 {
 					return retryableError{io.EOF}

@@ -10,12 +10,20 @@ import (
 type Server struct {
 	Client    redis.UniversalClient
 	clientErr error // why Client must not be used
-	rollbacks *rollbackQueue
+
+	// Failed releases are retried in two queues, because a proxy can be slow to report a dead shard.
+	afterOutage     *rollbackQueue
+	afterProxyError *rollbackQueue
 }
 
 // NewServer sends nothing. Check [Server.Err] before creating a lease.
 func NewServer(rdb redis.UniversalClient) *Server {
-	return &Server{Client: rdb, clientErr: CheckClient(rdb), rollbacks: newRollbackQueue()}
+	return &Server{
+		Client:          rdb,
+		clientErr:       CheckClient(rdb),
+		afterOutage:     newRollbackQueue(),
+		afterProxyError: newRollbackQueue(),
+	}
 }
 
 // Err returns an error if the server or its client is nil, or if the client is unsafe.

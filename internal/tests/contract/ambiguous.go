@@ -6,10 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/harness/resp"
+	"example.com/redislock/internal/harness/sim"
 )
 
 // A cluster's redirects.
@@ -114,6 +116,48 @@ var ambiguousCases = []testCase{
 			a.beforeCommand(func(context.Context) { retries++ })
 			t.advance(time.Minute)
 			assert.Zero(t, retries, "retries after three seconds")
+		},
+	},
+	{
+		name: "slow_ambiguous_errors_do_not_delay_a_release_after_an_outage",
+		description: "A proxy takes a second to fail each release for a dead shard. Those retries " +
+			"have their own queue, so a release that met a brief outage does not wait for them.",
+		only: virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			healthy := a.mustAcquire(key)
+			a.addHook(func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+				if args := sim.Args(cmd); resp.Releases(args) && !slices.Contains(args, redisKey) {
+					time.Sleep(time.Second)
+					return sim.ErrorReply(disguisedProxyReplies[0])
+				}
+				return next(ctx, cmd)
+			})
+			for i := range 10 {
+				go a.mustAcquire(fmt.Sprint(deadShard, i)).Unlock(ctx)
+				t.expect(fmt.Sprint(keyPrefix, deadShard, i), anyValue)
+			}
+			isHealthy := func(args []string) bool { return slices.Contains(args, redisKey) }
+			a.rejectFor(2100*time.Millisecond, isHealthy, replyLoading)
+			assertRedisError(t, healthy.Unlock(ctx), replyLoading)
+
+			t.advanceTo(3 * time.Second)
+			assert.Zero(t, t.server.TTL(redisKey), "the key was left behind")
+			t.advance(time.Minute)
+		},
+	},
+	{
+		name:        "ambiguous_error_after_an_outage_does_not_keep_the_key",
+		description: "A release is retried through an outage, which ends with an ambiguous error.",
+		only:        virtualTime,
+		run: func(t *fixture) {
+			a := t.newClient("A")
+			lock := a.mustAcquire(key)
+			a.rejectFor(5*time.Second, resp.Releases, replyLoading)
+			a.rejectFor(6*time.Second, resp.Releases, disguisedProxyReplies[0])
+			assertRedisError(t, lock.Unlock(ctx), replyLoading)
+			t.advanceTo(7 * time.Second)
+			assert.Zero(t, t.server.TTL(redisKey), "the key was left behind")
 		},
 	},
 	{
