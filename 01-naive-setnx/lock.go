@@ -99,9 +99,10 @@ func interruption(ctx context.Context, err error) error {
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return ctx.Err()
 	}
-	// A connection can time out at the deadline just before ctx does, so also read the clock.
+	// A connection can notice the deadline before ctx does. A timeout at another time is an outage.
 	timedOut := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
-	if deadline, ok := ctx.Deadline(); timedOut && ok && !time.Now().Before(deadline) {
+	deadline, _ := ctx.Deadline()
+	if late := time.Since(deadline); timedOut && late >= 0 && late < time.Second {
 		return context.DeadlineExceeded
 	}
 	return nil

@@ -56,6 +56,7 @@ func TestFailureDuringARetryIsNotBusy(t *testing.T) {
 		err error
 	}{
 		"timeout before the deadline": {time.Second - ms, os.ErrDeadlineExceeded},
+		"timeout long after it":       {5 * time.Second, os.ErrDeadlineExceeded},
 		"hook's own deadline":         {time.Second - ms, context.DeadlineExceeded},
 		"error after the deadline":    {time.Second + ms, sim.ErrorReply("OOM no memory")},
 	} {
