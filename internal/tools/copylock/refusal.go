@@ -16,7 +16,7 @@ const ignoredDestination = `nothing was changed, because the go command ignores 
 const newerCopy = `nothing was changed, because the copy has release %d, and this repository has
 only release %d. Update the repository, and repeat the command`
 
-const anotherPrefix = `Nothing was changed, because KEY_PREFIX is %q and the copy's prefix is %q.
+const anotherPrefix = `nothing was changed, because KEY_PREFIX is %q and the copy's prefix is %q.
 To keep the keys, remove KEY_PREFIX from your command and your environment.
 To change them, edit the prefix in %s. Then repeat this
 command, which gives the rest of the copy that prefix.
