@@ -71,7 +71,7 @@ type State struct {
 
 	Final     bool   `json:"final,omitempty"`     // no move is left
 	Violation int    `json:"violation,omitempty"` // the offending row, counted from 1, or 0
-	Why       string `json:"why,omitempty"`       // the checker's explanation
+	Why       string `json:"why,omitempty"`       // explains the violation
 }
 
 // WaitMove advances the clock.

@@ -47,7 +47,27 @@ func (spec LevelSpec) play(t *testing.T, schedule string) (res result) {
 	}
 	res.history = withoutSchedulerEvents(history)
 	res.finding = sim.Check(res.history)
+	if res.finding.Verdict == sim.StaleWrite {
+		res.finding = blamePausedClient(res.history)
+	}
 	return res
+}
+
+// blamePausedClient returns a finding at the write that follows the pause. The checker reports the
+// second of two sales, which can be the rightful holder's.
+func blamePausedClient(h *sim.History) sim.Finding {
+	paused := ""
+	for i, e := range h.Events {
+		if e.Text == sim.Freezes {
+			paused = e.Client
+		}
+		if e.Kind == sim.Write && e.Client == paused {
+			why := fmt.Sprintf("at %v %s writes, although its key expired during the pause.",
+				e.RoundedAt(), paused)
+			return sim.Finding{Verdict: sim.StaleWrite, EventIndex: i, Why: why}
+		}
+	}
+	panic("levelgen: a stale write without a pause")
 }
 
 // playAll runs every schedule breadth first, each in a new simulation.

@@ -76,7 +76,7 @@ var labels = map[string]string{
 	"EVAL acquire → 3 votes, counter 1":     "EVAL acquire → 1",
 	"EVAL acquire → 3 votes, counter 2":     "EVAL acquire → 2",
 	"┃ write rejected: fence 1 < 2":         "┃ write rejected: 1 < 2",
-	"Unlock":                                "calls Unlock",
+	"Unlock":                                "calls Release",
 }
 
 // rows returns the timeline, always with a column for C, and the index of the violation or -1.

@@ -64,11 +64,11 @@ func TestBusyIsAClientsLastRow(t *testing.T) {
 	}
 }
 
-// transcript returns the clients' labels in order, one per line, such as "A: DEL → 1". It includes
-// each expiry.
-func transcript(l game.Level, schedule string) string {
+// transcript returns the clients' labels in some rows, one per line, such as "A: DEL → 1". It
+// includes each expiry.
+func transcript(l game.Level, rows []int) string {
 	var text strings.Builder
-	for _, row := range l.States[schedule].Rows {
+	for _, row := range rows {
 		for i, name := range []string{"A", "B", "C"} {
 			if label := strings.Trim(l.Rows[row][game.ColumnA+i], "┃‖† "); label != "" {
 				text.WriteString(name + ": " + label + "\n")
@@ -79,6 +79,41 @@ func transcript(l game.Level, schedule string) string {
 		}
 	}
 	return text.String()
+}
+
+// clientNames replaces {1} and {2} as in [game.Text], and {paused} with the client that was frozen.
+func clientNames(schedule string) *strings.Replacer {
+	last, other := "A", "B"
+	if game.LastMover(schedule) == "B" {
+		last, other = other, last
+	}
+	paused := "A"
+	if strings.Contains(schedule, game.FaultMove("B")) {
+		paused = "B"
+	}
+	return strings.NewReplacer("{1}", last, "{2}", other, "{paused}", paused)
+}
+
+// Each case quotes a level's Broken, and gives the row that it blames.
+func TestRedRowIsWhatTheVerdictBlames(t *testing.T) {
+	blamed := map[int]struct{ quote, row string }{
+		1: {"C still finds the lock busy", "C: ← busy\n"},
+		2: {"The DEL removed {2}'s key", "{1}: DEL → 1\n"},
+		4: {"Mutual exclusion is violated", "{1}: EVAL acquire → 1\n"},
+		5: {"the paused client wrote", "{paused}: writes stock: 0\n"},
+	}
+	for i, l := range readLevels(t) {
+		want := blamed[i+1]
+		require.Contains(t, l.Broken, want.quote)
+		for schedule, state := range l.States {
+			if state.Violation == 0 {
+				continue
+			}
+			require.True(t, state.Final, "%d/%s has a red row but no verdict", i+1, schedule)
+			red := transcript(l, state.Rows[state.Violation-1:state.Violation])
+			require.Equal(t, clientNames(schedule).Replace(want.row), red, "%d/%s", i+1, schedule)
+		}
+	}
 }
 
 // Each case quotes a level's Broken or Safe, and restates it as a pattern for the transcript.
@@ -115,11 +150,8 @@ func TestVerdictsAreTrueOfEverySchedule(t *testing.T) {
 			if broken := l.States[schedule].Violation > 0; broken != aboutBroken {
 				continue
 			}
-			clients := strings.NewReplacer("{1}", "A", "{2}", "B")
-			if game.LastMover(schedule) == "B" {
-				clients = strings.NewReplacer("{1}", "B", "{2}", "A")
-			}
-			text := transcript(l, schedule)
+			clients := clientNames(schedule)
+			text := transcript(l, l.States[schedule].Rows)
 			require.Regexp(t, "(?s)"+clients.Replace(tc.always), text, "%d/%s", tc.level, schedule)
 			if tc.never != "" {
 				require.NotRegexp(t, "(?s)"+clients.Replace(tc.never), text, "%d/%s", tc.level,

@@ -16,7 +16,8 @@ func playFrom(levels []game.Level, first int, in io.Reader, out io.Writer) {
 	input := bufio.NewScanner(in)
 	const intro = "Clients A and B share a Redis lock. It should admit one at a time to the " +
 		"critical section: the work that it protects, marked ┃. You are the scheduler: you " +
-		"choose what happens next. Find an order of moves, a schedule, that breaks the lock."
+		"choose what happens next. Find an order of moves, a schedule, that breaks the lock. " +
+		"In the timeline, † marks a crashed client and ‖ a paused one."
 	fmt.Fprint(out, term.Wrap(intro, ""))
 	for i, l := range levels[first:] {
 		fmt.Fprintf(out, "\nLevel %d of %d, lock %s: %s\n%s", first+i+1, len(levels), l.Chapter(),
