@@ -20,7 +20,8 @@ function parseFragment(fragment) {
   const number = Number(requested);
   if (!levels[number - 1]) {
     const choices = `The levels are 1 to ${levels.length}, and this is level 1.`;
-    return { number: 1, moves: "", problem: `There is no level “${requested}”. ${choices}` };
+    const problem = `There is no level “${requested || text}”. ${choices}`;
+    return { number: 1, moves: "", problem };
   }
   let legal = "";
   for (const move of moves) {
@@ -35,13 +36,10 @@ function parseFragment(fragment) {
   return { number, moves, problem: "" };
 }
 
-// Returns the URL of a path in the course's repository. It is undefined unless the page is in a
-// checkout or on GitHub Pages, because the game's folder can be served without the course.
+// Returns the URL of a path in the course's repository. It is undefined unless the page is on
+// GitHub Pages: another host may lack the course, and a browser does not render a Markdown file.
 function courseURL(path) {
   const folder = location.pathname.replace(/[^/]*$/, "");
-  if (location.protocol === "file:") {
-    return folder.endsWith("/docs/play/") ? "../../" + path : undefined;
-  }
   const owner = location.hostname.match(/^([^.]+)\.github\.io$/)?.[1];
   const site = folder.match(/^(?:\/([^/]+))?(?:\/docs\/play)?\/$/);
   if (!owner || !site) return undefined;

@@ -5,8 +5,6 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -61,6 +59,7 @@ func (p *player) testAddresses() {
 			{"#2%2FAA", 2, "AA", ""},
 			{"#9", 1, "", "There is no level “9”" + noLevel},
 			{"#9/Aa", 1, "", "There is no level “9”" + noLevel},
+			{"#/2", 1, "", "There is no level “/2”" + noLevel},
 			{"#%", 1, "", "There is no level “%”" + noLevel},
 			{"#%3Cb%3E2", 1, "", "There is no level “<b>2”" + noLevel},
 			{"#2/ZZ", 2, "", "Ignored “ZZ” in the address: “Z” cannot be the first move."},
@@ -123,19 +122,9 @@ func (p *player) testLinks() {
 		return urls
 	}
 
-	p.subtest("links from a checkout", func(t *testing.T) {
-		root, err := filepath.Abs("../..")
-		require.NoError(t, err)
-		readme, chapter := filepath.Join(root, "README.md"), filepath.Join(root, p.levels[5].Folder)
-		require.FileExists(t, readme)
-		require.DirExists(t, chapter)
-		require.Equal(t, []string{fileURL(readme), fileURL(chapter), fileURL(readme)}, links(p.page))
-	})
-
-	p.subtest("links from a copy of the folder", func(t *testing.T) {
-		dir := t.TempDir()
-		require.NoError(t, os.CopyFS(dir, os.DirFS(".")))
-		require.Empty(t, links(fileURL(filepath.Join(dir, "index.html"))))
+	p.subtest("a checkout has no links, but says where the course is", func(t *testing.T) {
+		require.Empty(t, links(p.page))
+		require.Contains(t, p.text("#verdict"), "README.md")
 	})
 
 	for _, tc := range []struct{ name, page, repository string }{

@@ -256,27 +256,45 @@ func (b *browser) reload() {
 
 // setScreen sets the viewport width and colour scheme, and disables animations.
 func (b *browser) setScreen(width int, scheme string) {
-	b.call("Emulation.setDeviceMetricsOverride",
-		object{"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": width < 600})
+	b.resize(width, 800)
 	b.call("Emulation.setEmulatedMedia", object{"features": []object{
 		{"name": "prefers-color-scheme", "value": scheme},
 		{"name": "prefers-reduced-motion", "value": "reduce"},
 	}})
 }
 
+// resize sets the size of the viewport.
+func (b *browser) resize(width, height int) {
+	b.call("Emulation.setDeviceMetricsOverride",
+		object{"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600})
+}
+
+// enableAnimations lasts until the next setScreen.
+func (b *browser) enableAnimations() {
+	b.call("Emulation.setEmulatedMedia", object{"features": []object{}})
+}
+
 // click clicks the centre of an element.
 func (b *browser) click(selector string) {
+	b.t.Helper()
+	b.multiClick(selector, 1)
+}
+
+// multiClick clicks several times without moving the mouse, as in a double click.
+func (b *browser) multiClick(selector string, clicks int) {
 	b.t.Helper()
 	var at struct{ X, Y float64 }
 	b.eval(&at, `(() => {
 		const e = document.querySelector(%s);
-		e.scrollIntoView({block: "center"});
+		e.scrollIntoView({block: "center", behavior: "instant"});
 		const r = e.getBoundingClientRect();
 		return {X: r.x + r.width / 2, Y: r.y + r.height / 2};
 	})()`, selector)
-	for _, kind := range []string{"mousePressed", "mouseReleased"} {
-		b.call("Input.dispatchMouseEvent",
-			object{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1})
+	for i := range clicks {
+		for _, kind := range []string{"mousePressed", "mouseReleased"} {
+			b.call("Input.dispatchMouseEvent",
+				object{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": i + 1})
+		}
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -53,6 +52,8 @@ func TestPage(t *testing.T) {
 
 	p.testEveryState()
 	p.testPlay()
+	p.testInput()
+	p.testSmallScreens()
 	p.testFirstVisit()
 	p.testAddresses()
 	p.testProgress()
@@ -161,7 +162,7 @@ func (p *player) testPlay() {
 
 	p.subtest("all schedules can be checked before the first move", func(t *testing.T) {
 		p.visit("#3")
-		p.call("Emulation.setEmulatedMedia", object{"features": []object{}})
+		p.enableAnimations()
 		var counted string
 		p.eval(&counted, "(() => { $('all').click(); return $('all').textContent; })()")
 		require.Equal(t, "1 of 22 are safe", counted)
@@ -171,26 +172,24 @@ func (p *player) testPlay() {
 		p.waitForText("#goal", p.levels[3].Goal)
 	})
 
-	p.subtest("arrow keys step through schedules after a win and after a click", func(*testing.T) {
+	p.subtest("arrow keys step through schedules after a click on one", func(*testing.T) {
 		all := p.levels[0].Complete()
 		p.visit("#1")
 		p.play("Aa")
-		p.pressKey("ArrowRight")
-		p.waitFor("schedule === %s", all[slices.Index(all, "Aa")+1])
 		p.click("#runs i:nth-child(3)")
 		p.waitFor("schedule === %s", all[2])
 		p.pressKey("ArrowLeft")
 		p.waitFor("schedule === %s", all[1])
-		p.waitFor("document.activeElement.id === 'runs'")
+		p.pressKey("ArrowRight")
+		p.waitFor("schedule === %s", all[2])
 		p.click("#again")
+		p.run("$('runs').focus()")
 		p.pressKey("ArrowLeft")
 		p.waitFor("schedule === %s", all[len(all)-1])
 	})
 
 	p.subtest("a phone shows the verdict and the red row of a win together", func(t *testing.T) {
-		p.setScreen(phoneWidth, "light")
-		p.call("Emulation.setDeviceMetricsOverride", // as with the browser's toolbars
-			object{"width": phoneWidth, "height": 640, "deviceScaleFactor": 1, "mobile": true})
+		p.resize(phoneWidth, 640) // as with the browser's toolbars
 		for i, l := range p.levels {
 			breaking := l.Breaking("")
 			if len(breaking) == 0 {
@@ -208,6 +207,11 @@ func (p *player) testPlay() {
 		var width float64
 		p.eval(&width, "document.querySelector('#runs i').getBoundingClientRect().width")
 		require.GreaterOrEqual(t, width, 24.0, "WCAG's minimum size of a target")
+	})
+
+	p.subtest("the paused client's write is red, even if it is the first", func(t *testing.T) {
+		p.visit("#5/AatBAB")
+		require.Equal(t, "writes stock: 0", p.text("#rows .violation .A"))
 	})
 
 	p.subtest("a delayed command is shown in flight", func(*testing.T) {
@@ -235,6 +239,43 @@ func (p *player) testPlay() {
 				p.waitFor("schedule === '' && levelNumber === %v", i+1)
 			}
 		}
+	})
+}
+
+func (p *player) testSmallScreens() {
+	p.subtest("the next level opens at its name and goal", func(t *testing.T) {
+		p.resize(390, 720)
+		p.enableAnimations()
+		p.store(`{"all":{"3":true}}`)
+		p.visit("#1")
+		for i, schedule := range []string{"Aa", "AAtBA", "AABB", "AtB", "AatBAB"} {
+			p.play(schedule)
+			p.click("#verdict .main")
+			p.waitForText("#goal", p.levels[i+1].Goal)
+			require.True(t, p.isOnScreen("#level"), "level %d", i+2)
+			require.True(t, p.isOnScreen("#goal"), "level %d", i+2)
+		}
+	})
+
+	p.subtest("a hint leaves room for the timeline", func(t *testing.T) {
+		for _, size := range [][2]int{{390, 720}, {720, 360}} {
+			p.resize(size[0], size[1])
+			p.visit("#5/AatB")
+			p.tabAndEnter("#hint")
+			for _, selector := range []string{"#moves", "#tip", "#rows tr:nth-last-child(4)",
+				"#rows tr:last-child"} {
+				require.True(t, p.isOnScreen(selector), "%s at %v", selector, size)
+			}
+			p.checkLegibility()
+		}
+	})
+
+	p.subtest("a dead end leaves room for the timeline", func(t *testing.T) {
+		p.resize(390, 720)
+		p.visit("#2/AtB")
+		p.tabAndEnter(moveButton('A'))
+		require.True(t, p.isOnScreen("#back"))
+		require.True(t, p.isOnScreen("#rows tr:nth-last-child(4)"))
 	})
 }
 

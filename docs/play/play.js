@@ -9,9 +9,9 @@ const SYMBOL_LABELS = { "": "in the critical section", "‖": "paused", "†": "
 // How much help is shown: none, the level's hint, or also the next move.
 const Hint = { NONE: 0, TEXT: 1, MOVE: 2 };
 
-// The least height of the timeline's frame in pixels, during play and when a level opens.
+// The least height of the timeline's frame in pixels: after a move, and when a level or a hint opens.
 const MIN_FRAME_HEIGHT = 96;
-const NEW_LEVEL_FRAME_HEIGHT = 240;
+const ROOMY_FRAME_HEIGHT = 240;
 // The animation of checkAll.
 const REVEAL_STEPS = 40;
 const REVEAL_STEP_MS = 40;
@@ -24,6 +24,7 @@ let allSchedules; // the level's complete schedules
 let schedule; // the moves so far, such as "AAtBA"
 let addressProblem; // what is wrong with the address, or ""
 let hint = Hint.NONE;
+let firstClicked; // the control on which the latest series of clicks began
 
 // Queries on the current level and schedule
 
@@ -62,13 +63,10 @@ function readAddress() {
 
 // Handles a link, an edited address, and the browser's Back and Forward buttons.
 function followAddress() {
-  const previous = levelNumber;
   readAddress();
   draw();
-  if (levelNumber !== previous) {
-    $("goal").focus();
-    revealTimeline(NEW_LEVEL_FRAME_HEIGHT);
-  }
+  $("goal").focus({ preventScroll: true });
+  revealTimeline($("level"), ROOMY_FRAME_HEIGHT);
   if (addressProblem) $("notice").scrollIntoView();
 }
 
@@ -78,7 +76,9 @@ function goTo(target) {
   history.pushState(null, "", fragmentFor(levelNumber, target));
   readAddress();
   draw(previousRows);
-  revealTimeline();
+  const height = $("timeline-frame").offsetHeight;
+  if (currentState().final) revealTimeline($("verdict"), height);
+  else revealTimeline($("moves"), Math.min(height, MIN_FRAME_HEIGHT));
 }
 
 // Makes a move. Only a schedule that the player completes in this way counts as played.
@@ -106,24 +106,25 @@ function rewind() {
   let prefix = schedule;
   while (breakingSchedules(prefix).length === 0) prefix = prefix.slice(0, -1);
   goTo(prefix);
-  $("moves").querySelector("[aria-disabled=false]").focus({ preventScroll: true });
+  $("moves").focus({ preventScroll: true }); // not a button, which a second Enter would press
 }
 
-// Shows the timeline's last row, or its violation. The timeline scrolls inside its frame, so that
-// the buttons stay in place. The page scrolls only if the frame would get less than minHeight, and
-// never past the buttons or the verdict.
-function revealTimeline(minHeight = currentState().final ? Infinity : MIN_FRAME_HEIGHT) {
+// Shows the controls, and the timeline's last row or its violation. The timeline scrolls inside its
+// frame, so that the buttons stay in place. The page scrolls only to make room for a frame of the
+// given height, and always keeps topmost on the screen.
+function revealTimeline(topmost, height) {
   const margin = 8;
   const frame = $("timeline-frame");
-  const available = innerHeight - margin - frame.getBoundingClientRect().top;
-  const missing = Math.max(0, Math.min(minHeight, frame.offsetHeight) - available);
-  const controls = $(currentState().final ? "verdict" : "moves");
-  const scroll = Math.min(missing, controls.getBoundingClientRect().top - margin);
-  frame.style.maxHeight = Math.max(available + scroll, MIN_FRAME_HEIGHT) + "px";
+  const box = node => node.getBoundingClientRect();
+  const bottom = Math.max(box(frame).top + height, box($("controls")).bottom);
+  const missing = Math.max(0, bottom + margin - innerHeight);
+  scrollBy(0, Math.min(missing, box(topmost).top - margin));
+
+  const available = innerHeight - margin - Math.max(box(frame).top, margin);
+  frame.style.maxHeight = Math.max(available, MIN_FRAME_HEIGHT) + "px";
   const violation = frame.querySelector(".violation");
   const headerHeight = frame.querySelector("thead").offsetHeight;
   frame.scrollTop = violation ? violation.offsetTop - headerHeight : frame.scrollHeight;
-  scrollBy(0, scroll);
 }
 
 // DOM helpers
@@ -209,7 +210,9 @@ function drawTools(solution) {
   $("hint").hidden = !playing;
   $("all").textContent = `Check all ${allSchedules.length} schedules`;
   $("all").hidden = !playing || isBreakable();
-  $("back").hidden = !hinting || !isDeadEnd();
+  const offerRewind = hinting && isDeadEnd();
+  $("back").hidden = !offerRewind;
+  $("game").classList.toggle("dead-end", offerRewind);
   $("tip").textContent = hinting ? hintText(solution) : "";
 }
 
@@ -226,13 +229,14 @@ function hintText(solution) {
   return reason + "You cannot break it from here.";
 }
 
-// Returns "" after the last level, if the course's address is unknown.
+// After the last level, it links to the course, or says where to find it.
 function nextLevelLink() {
   const number = levelNumber + 1;
   const next = levels[number - 1];
   if (next) return mainLink(`Level ${number}: ${next.title}`, fragmentFor(number));
   const course = courseURL("README.md");
-  return course ? mainLink("Read the course", course) : "";
+  if (course) return mainLink("Read the course", course);
+  return "To read them, open README.md at the top of this game's repository, in a Markdown viewer.";
 }
 
 // Returns the title, the paragraphs and the main button of the verdict box.
@@ -435,6 +439,18 @@ function drawSchedules(revealCount = isSolved(levelNumber) ? allSchedules.length
 
 // Event handlers
 
+// The first click of a double click can put another control under the pointer. That control must
+// not get the second one.
+function ignoreStrayClick(event) {
+  const control = event.target.closest("button") ?? event.target;
+  if (event.detail <= 1) {
+    firstClicked = control;
+  } else if (control !== firstClicked) {
+    event.preventDefault();
+    event.stopPropagation();
+  }
+}
+
 // Reveals all schedules in an animation, counting them on the button, and then shows the proof.
 function checkAll({ currentTarget: button }) {
   const startedIn = levelNumber;
@@ -451,7 +467,8 @@ function checkAll({ currentTarget: button }) {
     }
     saveProven(levelNumber);
     draw();
-    $("verdict").focus();
+    // Leave the focus with a player who kept playing during the animation.
+    if (!document.activeElement.closest("#moves, #undo, #again")) $("verdict").focus();
   };
   step();
 }
@@ -467,13 +484,15 @@ $("undo").onclick = () => {
 $("again").onclick = () => {
   if (schedule) goTo("");
 };
-$("hint").onclick = () => {
+$("hint").onclick = event => {
+  if (event.detail > 1) return; // a double click on "Hint" is not meant for "Show me"
   hint = Math.min(hint + 1, Hint.MOVE);
   drawMoves();
+  revealTimeline($("moves"), ROOMY_FRAME_HEIGHT);
 };
 $("all").onclick = checkAll;
 $("back").onclick = rewind;
-addEventListener("keydown", event => {
+$("runs").onkeydown = event => {
   const direction = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
   const isShortcut = event.altKey || event.ctrlKey || event.metaKey || event.shiftKey;
   if (!direction || isShortcut || !isSolved(levelNumber)) return;
@@ -482,7 +501,8 @@ addEventListener("keydown", event => {
   const first = allSchedules.at(direction > 0 ? 0 : -1);
   const target = position < 0 ? first : allSchedules[position + direction];
   if (target) replay(target);
-});
+};
+addEventListener("click", ignoreStrayClick, { capture: true });
 addEventListener("popstate", followAddress);
 // Another tab has saved progress.
 addEventListener("storage", () => {
