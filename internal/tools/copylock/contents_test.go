@@ -79,9 +79,7 @@ func TestCopiedCodeRefersOnlyToWhatIsCopied(t *testing.T) {
 				assert.FileExists(t, f.path(path.Join(path.Dir(name), page)), "lock %s: %s", lock, name)
 			}
 			assert.Empty(t, faultID.FindString(text), "lock %s: %s", lock, name)
-			if !inMonitor(name) { // It serves all locks, and tells them apart by their chapters.
-				assert.Empty(t, chapter.FindString(text), "lock %s: %s", lock, name)
-			}
+			assert.Empty(t, chapter.FindString(text), "lock %s: %s", lock, name)
 			for _, match := range testName.FindAllStringSubmatch(text, -1) {
 				assert.Regexp(t, "func "+match[1], all, "lock %s: %s", lock, name)
 			}
