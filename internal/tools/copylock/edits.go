@@ -100,7 +100,7 @@ func (b *bundle) hasAllKeyCode(text string) bool {
 
 // essence returns a declaration without its comments, layout and key prefix.
 func essence(d gosource.Decl) string {
-	code := d.String()
+	code := withoutComments(d.String())
 	if pattern, ok := prefixPatterns[d.Name]; ok {
 		code = pattern.ReplaceAllString(code, " _ ")
 	}

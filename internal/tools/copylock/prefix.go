@@ -48,7 +48,7 @@ const stringLiteral = `"(?:[^"\\]|\\.)*"` + "|`[^`]*`"
 // keyStatement matches `key := "lock:" + name` and `key, token := "lock:"+name,`, even if the user
 // has deleted the prefix.
 var keyStatement = regexp.MustCompile(
-	`(?m)^\s*key(?:, token)? := (?:(` + stringLiteral + `) *\+ *)?name *(?:,|//|$)`)
+	`(?m)^\s*key(?:, token)? := (?:(` + stringLiteral + `) *\+ *)?name *(?:,|$)`)
 
 var prefixField = regexp.MustCompile(`[kK]eyPrefix: *(` + stringLiteral + `),`)
 
@@ -88,8 +88,20 @@ func prefixLiterals(d gosource.Decl) (literals []string) {
 	if !ok {
 		return nil
 	}
-	for _, match := range pattern.FindAllStringSubmatch(d.String(), -1) {
+	for _, match := range pattern.FindAllStringSubmatch(withoutComments(d.String()), -1) {
 		literals = append(literals, cmp.Or(match[1], `""`))
 	}
 	return literals
+}
+
+// literalOrComment includes the literals, because they can contain "//".
+var literalOrComment = regexp.MustCompile(stringLiteral + `|'(?:[^'\\]|\\.)*'|//.*|/\*(?s:.*?)\*/`)
+
+func withoutComments(code string) string {
+	return literalOrComment.ReplaceAllStringFunc(code, func(match string) string {
+		if strings.HasPrefix(match, "/") {
+			return " "
+		}
+		return match
+	})
 }

@@ -215,3 +215,29 @@ func TestRepositoryWithAnotherPrefixIsRejected(t *testing.T) {
 	assert.ErrorContains(t, err, "set KEY_PREFIX instead")
 	assert.NoDirExists(t, f.dest)
 }
+
+func TestPrefixInACommentDoesNotCount(t *testing.T) {
+	const field, statement = `KeyPrefix:    "lock:",`, `key, token := "lock:"+name,`
+	for _, tc := range []struct{ command, file, from, to, prefix string }{
+		{"lift", coreOptions, field, "// " + field, ""},
+		{"lift", coreOptions, field, "/* " + field + " */", ""},
+		{"lift", coreOptions, field, "// " + field + "\nKeyPrefix: appPrefix,", ""},
+		{"lift", coreOptions, field, "// " + field + "\nKeyPrefix: \"a://\",", "a://"},
+		{"copy", "lock.go", statement, "/*\n" + statement + "\n*/ key, token := app+name,", ""},
+		{"copy", "lock.go", statement, "/*\n" + statement + "\n*/ key, token := \"a:\"+name,", "a:"},
+	} {
+		f, run := newRealFixture(t), commands[tc.command]
+		opts := Options{Lock: "04", Force: true}
+		_, err := run(f, opts)
+		require.NoError(t, err)
+		f.edit(tc.file, tc.from, tc.to)
+		f.outdate(tc.file)
+		if tc.prefix == "" {
+			f.assertNeedsPrefix(tc.command, opts, "<prefix>")
+			continue
+		}
+		out, err := run(f, opts)
+		require.NoError(t, err, tc)
+		f.assertPrefix(tc.prefix, out)
+	}
+}
