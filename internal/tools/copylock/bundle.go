@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"go/format"
 	"go/token"
+	"maps"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -130,5 +132,9 @@ const origin = "Copied from " + repo.ModulePath + ". See " + manifestFile + " an
 
 // originLine also matches the line of release 1, which has a commit.
 var originLine = regexp.MustCompile(`Copied from .* ` + regexp.QuoteMeta(licenseFile) + `\..*`)
+
+func anyHasOrigin(files gosource.Files) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(files)), originLine.MatchString)
+}
 
 func withOrigin(code string) string { return "// " + origin + "\n\n" + code }

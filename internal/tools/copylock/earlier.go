@@ -23,7 +23,7 @@ type earlierLock struct {
 // findEarlierLock examines the code that a plan would replace, or that conflicts with the copy.
 func findEarlierLock(p *plan) earlierLock {
 	e := earlierLock{files: p.displacedCode()}
-	if len(e.files) == 0 && !p.dest.copied.exists {
+	if len(e.files) == 0 && !p.findsCopy() {
 		return otherLock(p.dest)
 	}
 	if prefix, file, ok := readPrefix(e.files); ok {

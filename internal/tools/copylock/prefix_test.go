@@ -241,3 +241,12 @@ func TestPrefixInACommentDoesNotCount(t *testing.T) {
 		f.assertPrefix(tc.prefix, out)
 	}
 }
+
+func TestCopyWithOnlyItsTestsLeftNeedsAPrefix(t *testing.T) {
+	f := newRealFixture(t)
+	f.mustCopy(Options{KeyPrefix: new("shop:")})
+	f.removeManifest()
+	require.NoError(t, os.Remove(f.path("lock.go")))
+	f.assertNeedsPrefix("copy", Options{Force: true}, "<prefix>")
+	assert.Contains(t, f.mustCopy(Options{Force: true, KeyPrefix: new("shop:")}), "CHANGELOG.md")
+}
