@@ -36,14 +36,19 @@ func (p *plan) install() error {
 }
 
 // steps returns the plan's changes. Each is atomic, and their order lets the command be repeated
-// after any of them. The user's files are saved first. Files are added before any is replaced or
-// removed, so that one always defines the key prefix. The manifest comes last, because until then
-// the old one must say what is left to do.
+// after any of them. The user's files are saved first, and the key prefix is written next, so that
+// a file always defines it. The manifest comes last, because until then the old one must say what
+// is left to do.
 func (p *plan) steps() (steps []func() error) {
 	for _, name := range p.toBackUp {
 		steps = append(steps, func() error { return p.backUp(name) })
 	}
-	for _, name := range slices.Concat(p.added, p.changed) {
+	names := slices.Concat(p.added, p.changed)
+	_, prefixFile, _ := readPrefix(p.bundle.files)
+	if i := slices.Index(names, prefixFile); i > 0 {
+		names[0], names[i] = names[i], names[0]
+	}
+	for _, name := range names {
 		if name != manifestFile {
 			steps = append(steps, func() error { return p.write(name, p.bundle.files[name]) })
 		}

@@ -128,3 +128,19 @@ func TestUpdateCanBeRepeatedAfterEachBrokenWrite(t *testing.T) {
 		assert.Equal(t, want, f.result(), name)
 	}
 }
+
+func TestFirstCopyCanBeRepeatedAfterEachStep(t *testing.T) {
+	empty := newFixture(t)
+	first := Options{With: "monitor", Force: true}
+	whole := empty.clone()
+	whole.mustLift(first)
+
+	for done := range len(empty.steps(first)) {
+		f := empty.clone()
+		for _, step := range f.steps(first)[:done] {
+			require.NoError(t, step())
+		}
+		assert.NotContains(t, f.mustLift(first), "WARNING", "after %d steps", done)
+		assert.Equal(t, whole.result(), f.result(), "after %d steps", done)
+	}
+}
