@@ -77,9 +77,10 @@ func inMonitor(name string) bool { return strings.HasPrefix(name, "monitor/") }
 
 // hasMonitor reports whether the earlier copy has a monitor, which must not fall behind its lock.
 func (d destination) hasMonitor() bool {
-	return slices.ContainsFunc(d.copied.names(), func(name string) bool {
+	listed := slices.ContainsFunc(d.copied.names(), func(name string) bool {
 		return inMonitor(name) && exists(d.path(name))
 	})
+	return listed || anyHasOrigin(d.goFiles("monitor"))
 }
 
 // nameInMonitor returns a repository file's name in the copied monitor, and whether it is copied.
