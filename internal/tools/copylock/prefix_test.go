@@ -250,3 +250,17 @@ func TestCopyWithOnlyItsTestsLeftNeedsAPrefix(t *testing.T) {
 	f.assertNeedsPrefix("copy", Options{Force: true}, "<prefix>")
 	assert.Contains(t, f.mustCopy(Options{Force: true, KeyPrefix: new("shop:")}), "CHANGELOG.md")
 }
+
+func TestExampleKeyIsShownOnlyIfItIsKnown(t *testing.T) {
+	f := newRealFixture(t)
+	f.mustLift(Options{KeyPrefix: new("shop:")})
+	f.write("errors.go", f.read("errors.go")+"// mine\n")
+	require.NoError(t, os.Remove(f.path("doc.go"))) // so that the update changes something
+	f.assertPrefix("shop:", f.preview(Options{}))
+
+	f.edit(coreOptions, "KeyPrefix + name", `KeyPrefix + "{" + name + "}"`)
+	update := Options{Force: true, KeyPrefix: new("shop:")}
+	assert.NotContains(t, f.preview(Options{KeyPrefix: update.KeyPrefix}), "invoice")
+	assert.NotContains(t, f.mustLift(update), "invoice")
+	assert.NotContains(t, f.mustLift(update), "invoice", "up to date")
+}

@@ -53,7 +53,11 @@ func missingConsent(p *plan, opts Options) error {
 	message := "Nothing was changed.\n"
 	if needsForce {
 		message = "Nothing was changed. This is a preview for " + p.dest.path(".") + ".\n" +
-			p.summary() + p.releaseNotes() + "\n" + p.whyForce()
+			p.summary() + p.releaseNotes()
+		if p.earlier.doubt == "" {
+			message += p.exampleKey()
+		}
+		message += "\n" + p.whyForce()
 		opts.Force = true
 	}
 	if !needsPrefix {

@@ -90,8 +90,7 @@ func backupReminder(dest destination) string {
 func printUpToDate(out io.Writer, p *plan) {
 	fmt.Fprintf(out, "%s is up to date with release %d. Nothing was changed.\n",
 		p.dest.path("."), p.bundle.changelog.latest())
-	fmt.Fprint(out, p.summary(), backupReminder(p.dest))
-	printExampleKey(out, p.bundle)
+	fmt.Fprint(out, p.summary(), backupReminder(p.dest), p.exampleKey())
 }
 
 func printInstalled(out io.Writer, p *plan) {
@@ -100,12 +99,17 @@ func printInstalled(out io.Writer, p *plan) {
 	fmt.Fprintf(out, "Commit %s with the other files: an update needs it.\n", manifestFile)
 	fmt.Fprint(out, p.summary(), backupReminder(p.dest), p.clientWarning, goRedisWarning(p.dest))
 	printNextSteps(out, p.dest, b)
-	fmt.Fprint(out, p.releaseNotes())
-	printExampleKey(out, b)
+	fmt.Fprint(out, p.releaseNotes(), p.exampleKey())
 }
 
-func printExampleKey(out io.Writer, b *bundle) {
-	fmt.Fprintf(out, "\nA lock named \"invoice\" has the Redis key %q.\n", b.prefix+"invoice")
+// exampleKey returns "" if the copy keeps an edit that may affect its keys.
+func (p *plan) exampleKey() string {
+	for _, name := range p.editsThatMayChangeKeys() {
+		if slices.Contains(p.kept, name) {
+			return ""
+		}
+	}
+	return fmt.Sprintf("\nA lock named \"invoice\" has the Redis key %q.\n", p.bundle.prefix+"invoice")
 }
 
 func printNextSteps(out io.Writer, dest destination, b *bundle) {
