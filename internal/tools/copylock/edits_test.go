@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // outdate makes the original of a file differ from the one that it was copied from.
@@ -66,8 +67,16 @@ func TestUnreadablePrefixKeepsNoEditOfTheLock(t *testing.T) {
 	f := newCopy(t)
 	f.edit(coreOptions, `"lock:",`, `appPrefix,`)
 	f.edit("locker.go", "NewTryLockCall(name", `NewTryLockCall("eu:"+name`)
-	f.assertPrefix("app:eu:", f.mustLift(Options{Force: true, KeyPrefix: new("app:eu:")}))
-	assert.NotContains(t, f.read("locker.go"), "eu:")
+	update := Options{Force: true, KeyPrefix: new("app:eu:")}
+	for done := range len(f.steps(update)) {
+		interrupted := f.clone()
+		for _, step := range interrupted.steps(update)[:done] {
+			require.NoError(t, step())
+		}
+		interrupted.mustLift(update)
+		assert.Regexp(t, `KeyPrefix: +"app:eu:"`, interrupted.read(coreOptions), "after %d steps", done)
+		assert.NotRegexp(t, `"eu:"`, interrupted.read("locker.go"), "after %d steps", done)
+	}
 }
 
 // The file may be the other branch's version, and not an edit.

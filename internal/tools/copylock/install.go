@@ -36,19 +36,13 @@ func (p *plan) install() error {
 }
 
 // steps returns the plan's changes. Each is atomic, and their order lets the command be repeated
-// after any of them. The user's files are saved first, and the key prefix is written next, so that
-// a file always defines it. The manifest comes last, because until then the old one must say what
-// is left to do.
+// after any of them. The user's files are saved first, and nothing is removed before its successor
+// is written. The manifest comes last, because until then the old one must say what is left to do.
 func (p *plan) steps() (steps []func() error) {
 	for _, name := range p.toBackUp {
 		steps = append(steps, func() error { return p.backUp(name) })
 	}
-	names := slices.Concat(p.added, p.changed)
-	_, prefixFile, _ := readPrefix(p.bundle.files)
-	if i := slices.Index(names, prefixFile); i > 0 {
-		names[0], names[i] = names[i], names[0]
-	}
-	for _, name := range names {
+	for _, name := range p.writeOrder() {
 		if name != manifestFile {
 			steps = append(steps, func() error { return p.write(name, p.bundle.files[name]) })
 		}
@@ -63,6 +57,22 @@ func (p *plan) steps() (steps []func() error) {
 		steps = append(steps, func() error { return p.write(manifestFile, p.manifest) })
 	}
 	return steps
+}
+
+// writeOrder puts the file with the key prefix first, so that a repeated command can read it. If the
+// old prefix is unknown, that file goes last, or a repeated command would keep the user's edits.
+func (p *plan) writeOrder() []string {
+	names := slices.Concat(p.added, p.changed)
+	_, prefixFile, _ := readPrefix(p.bundle.files)
+	i := slices.Index(names, prefixFile)
+	if i < 0 {
+		return names
+	}
+	others := slices.Delete(names, i, i+1)
+	if p.earlier.prefix == nil && p.earlier.doubt != "" {
+		return append(others, prefixFile)
+	}
+	return slices.Insert(others, 0, prefixFile)
 }
 
 func (p *plan) backUp(name string) error {
