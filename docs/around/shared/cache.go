@@ -12,8 +12,8 @@ import (
 
 // Cached returns the value of key. On a miss, one caller runs fill and caches the result for ttl.
 // An empty value counts as a miss, so fill should return a placeholder instead, such as "none".
-// Code that changes what fill reads must call Invalidate. If a fill loses its lock and then its
-// connection, a stale value can still stay for ttl.
+// Code that changes what fill reads must call Invalidate. A stale value can still stay for ttl if a
+// fill loses its lock and then its connection, or if the network delays a duplicate of its SET.
 //
 // The lock has the same name as the entry, so a locker on the same Redis needs a key prefix.
 // Without one, a miss returns an error, and a concurrent call can return the lock's token as the

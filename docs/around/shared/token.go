@@ -39,7 +39,7 @@ const refreshTimeout, storeTimeout = time.Minute, 30 * time.Second
 //
 // To log the user out or in, first delete or replace the refresh token, and then the access token.
 //
-// AccessToken needs Redis 6 or later, for KEEPTTL.
+// AccessToken needs Redis 6 or later, and permission for GET, SET, EVAL and TIME.
 func AccessToken(
 	ctx context.Context, rdb redis.UniversalClient, locker *watchdog.Locker,
 	account string, refresh func(ctx context.Context, token string) (Tokens, error),
@@ -49,6 +49,10 @@ func AccessToken(
 	refreshKey := "{" + account + "}:refresh"
 
 	refreshAndStore := func(ctx context.Context) (string, error) {
+		requested, err := rdb.Eval(ctx, clockScript, []string{refreshKey}).Int64()
+		if err != nil {
+			return "", err
+		}
 		token, err := rdb.Get(ctx, refreshKey).Result()
 		if err != nil {
 			return "", err
@@ -60,7 +64,6 @@ func AccessToken(
 		ctx = context.WithoutCancel(ctx)
 		refreshCtx, cancel := context.WithTimeout(ctx, refreshTimeout)
 		defer cancel()
-		requested := time.Now()
 		tokens, err := refresh(refreshCtx, token)
 		if err != nil {
 			return "", err
@@ -102,36 +105,37 @@ func replaceRefreshToken(
 	}
 }
 
-// cacheScript fills the empty entry, but only for the login that the access token belongs to.
-const cacheScript = `-- cache: 1 done, 0 the login has changed
-local accessKey, refreshKey, access, refresh = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
+// readClock sets now to Redis's clock, in milliseconds.
+const readClock = `
+local time = redis.call('TIME')
+local now = time[1] * 1000 + math.floor(time[2] / 1000)
+`
+
+// clockScript takes a key only to reach that key's node.
+const clockScript = `-- clock` + readClock + `return now`
+
+// cacheScript caches the access token only for the login that it belongs to. It subtracts the
+// token's age itself, because the command can be delayed.
+const cacheScript = `-- cache: 1 done, 0 the login has changed` + readClock + `
+local accessKey, refreshKey = KEYS[1], KEYS[2]
+local access, refresh, requested, lifetime = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 if redis.call('GET', refreshKey) ~= refresh then return 0 end
-redis.call('SET', accessKey, access, 'XX', 'KEEPTTL')
+local ttl = lifetime - math.max(now - requested, 0)
+if ttl > 0 then redis.call('SET', accessKey, access, 'PX', string.format('%.0f', ttl)) end
 return 1`
 
 // cacheAccessToken returns the access token even if Redis fails, since the login is safe by then.
 // The token's lifetime counts from the request, because the provider may have issued it at once.
 func cacheAccessToken(
 	ctx context.Context, rdb redis.UniversalClient, accessKey, refreshKey string,
-	tokens Tokens, requested time.Time,
+	tokens Tokens, requested int64,
 ) (string, error) {
 	if tokens.Access == "" {
 		return "", errors.New("refresh returned no access token")
 	}
-	margin := tokens.Lasts / 10 // leave time to use it
-	sent := time.Now()
-	ttl := tokens.Lasts - margin - sent.Sub(requested)
-	if ttl < time.Millisecond {
-		return tokens.Access, nil
-	}
-	// If Redis stalls, a TTL starts late and can outlast the token. So start it on an empty entry,
-	// which counts as a miss, and fill the entry only if Redis has replied in time.
-	err := rdb.Set(ctx, accessKey, "", ttl).Err()
-	if err != nil || time.Since(sent) > margin {
-		return tokens.Access, err
-	}
-	keys := []string{accessKey, refreshKey}
-	sameLogin, err := rdb.Eval(ctx, cacheScript, keys, tokens.Access, tokens.Refresh).Bool()
+	lifetime := (tokens.Lasts - tokens.Lasts/10).Milliseconds() // leave time to use it
+	sameLogin, err := rdb.Eval(ctx, cacheScript, []string{accessKey, refreshKey},
+		tokens.Access, tokens.Refresh, requested, lifetime).Bool()
 	if err == nil && !sameLogin {
 		return "", ErrLoginChanged
 	}

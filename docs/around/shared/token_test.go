@@ -155,8 +155,8 @@ func TestAccessTokenKeepsTheLoginsTTL(t *testing.T) {
 	}
 }
 
-// A command that the ACL denies would fail after the refresh token has been spent.
-func TestAccessTokenKeepsTheLoginsTTLUnderAnACL(t *testing.T) {
+// An ACL that lacks TIME must fail the call before the refresh token is spent.
+func TestAccessTokenUnderAnACL(t *testing.T) {
 	server := redistest.Start(t)
 	admin := server.Client(t)
 	rules := []string{"on", ">" + redistest.Password, "~{shop}:*", "+eval", "+get", "+set"}
@@ -168,8 +168,16 @@ func TestAccessTokenKeepsTheLoginsTTLUnderAnACL(t *testing.T) {
 	t.Cleanup(func() { _ = rdb.Close() })
 	locker := watchdog.New(admin, watchdog.WithRequestTimeout(5*time.Second))
 
-	_, err := AccessToken(ctx, rdb, locker, "shop", slowRefresh(0))
+	_, err := AccessToken(ctx, rdb, locker, "shop", func(context.Context, string) (Tokens, error) {
+		t.Error("the refresh token was spent without permission for TIME")
+		return Tokens{}, nil
+	})
+	require.Error(t, err)
+
+	require.NoError(t, admin.ACLSetUser(ctx, "shop", "+time").Err())
+	_, err = AccessToken(ctx, rdb, locker, "shop", slowRefresh(0))
 	require.NoError(t, err)
+	assert.InDelta(t, 54, admin.TTL(ctx, accessKey).Val().Minutes(), 1)
 	assert.Equal(t, "refresh 2", admin.Get(ctx, refreshKey).Val())
 	assert.Equal(t, "access 2", admin.Get(ctx, accessKey).Val())
 	assert.Greater(t, admin.TTL(ctx, refreshKey).Val(), 7*time.Hour)
@@ -206,12 +214,12 @@ func oneMinuteToken(context.Context, string) (Tokens, error) {
 	return Tokens{Access: "access 2", Refresh: "refresh 2", Lasts: time.Minute}, nil
 }
 
-// Redis stalls at one of the three writes that store a one-minute token, and runs it afterwards.
+// Redis stalls at one of the two writes that store a one-minute token, and runs it afterwards.
 func TestAccessTokenIsNotCachedBeyondItsLifetime(t *testing.T) {
 	// go-redis waits, resends, or gives up. The longest stall outlasts the token.
 	stalls := []time.Duration{3 * time.Second, 8 * time.Second, 15 * time.Second, 2 * time.Minute}
 	for _, stall := range stalls {
-		for write := 1; write <= 3; write++ {
+		for write := 1; write <= 2; write++ {
 			t.Run(fmt.Sprintf("%v at write %d", stall, write), func(t *testing.T) {
 				timeline.Run(t, func(w *sim.World) { stallAtWrite(w, stall, write) })
 			})
@@ -227,6 +235,7 @@ func stallAtWrite(w *sim.World, stall time.Duration, n int) {
 	locker := watchdog.New(w.AddClient("A's lock", node).Redis())
 	a.PauseBefore(nthWrite(n))
 	a.Do(func() { _, _ = AccessToken(ctx, a.Redis(), locker, "shop", oneMinuteToken) })
+	require.Empty(w, node.Value(accessKey), "A has paused")
 
 	node.Hang()
 	a.Resume()
@@ -234,20 +243,46 @@ func stallAtWrite(w *sim.World, stall time.Duration, n int) {
 	node.Resume()
 	w.AdvanceTo(stall + time.Second)
 	assert.Equal(w, "refresh 2", node.Value(refreshKey))
-	if stall < 6*time.Second {
-		assert.Equal(w, "access 2", node.Value(accessKey), "a stall within the margin is harmless")
+	if stall < 54*time.Second {
+		assert.Equal(w, "access 2", node.Value(accessKey), "the token is still valid")
 	}
 	w.AdvanceTo(max(w.Now(), time.Minute))
 	assert.Empty(w, node.Value(accessKey))
 }
 
-// nthWrite matches a client's nth command other than GET.
+// nthWrite matches a client's nth command that stores a token.
 func nthWrite(n int) resp.Match {
 	return func(args []string) bool {
-		if resp.Name(args) != "GET" {
+		if name := resp.Name(args); name == "replace" || name == "cache" {
 			n--
 		}
 		return n == 0
+	}
+}
+
+// A pauses before each write while B refreshes. The provider does not rotate the refresh token.
+func TestAccessTokenOfAPausedHolderIsNotServedAfterItExpires(t *testing.T) {
+	for write := 1; write <= 2; write++ {
+		timeline.Run(t, func(w *sim.World) {
+			node := w.AddNode("Redis")
+			node.Set(refreshKey, "refresh 1", 0)
+			refresh := func(context.Context, string) (Tokens, error) {
+				return Tokens{Access: fmt.Sprint("issued at ", w.Now()), Lasts: time.Minute}, nil
+			}
+			a, b := w.AddClient("A", node), w.AddClient("B", node).Redis()
+			locker := watchdog.New(w.AddClient("A's lock", node).Redis())
+			a.PauseBefore(nthWrite(write))
+			a.Do(func() { _, _ = AccessToken(ctx, a.Redis(), locker, "shop", refresh) })
+			require.Empty(t, node.Value(accessKey), "A has paused")
+
+			w.AdvanceTo(40 * time.Second)
+			node.Delete("lock:shop")
+			_, err := AccessToken(ctx, b, watchdog.New(b), "shop", refresh)
+			require.NoError(t, err)
+			a.Resume()
+			w.AdvanceTo(time.Minute)
+			assert.NotEqual(t, "issued at 0s", node.Value(accessKey), "write %d", write)
+		})
 	}
 }
 
@@ -355,11 +390,11 @@ func TestAccessTokenLimitsAHungRefresh(t *testing.T) {
 	})
 }
 
-// The refresh loses its lock, and the user logs out or in before one of its three writes.
+// The refresh loses its lock, and the user logs out or in before one of its two writes.
 func TestAccessTokenKeepsAChangeOfLogin(t *testing.T) {
 	for name, login := range map[string]string{"logout": "", "login": "another login"} {
 		for _, rotated := range []string{"refresh 2", ""} {
-			for write := 1; write <= 3; write++ {
+			for write := 1; write <= 2; write++ {
 				title := fmt.Sprintf("%s before write %d of %q", name, write, rotated)
 				t.Run(title, func(t *testing.T) {
 					timeline.Run(t, func(w *sim.World) { changeLogin(w, login, rotated, write) })
@@ -377,7 +412,7 @@ func changeLogin(w *sim.World, login, rotated string, n int) {
 	locker := watchdog.New(w.AddClient("A's lock", node).Redis())
 	a.PauseBefore(nthWrite(n))
 	refresh := func(context.Context, string) (Tokens, error) {
-		return Tokens{Access: "access 2", Refresh: rotated, Lasts: time.Hour}, nil
+		return Tokens{Access: "access 2", Refresh: rotated, Lasts: time.Minute}, nil
 	}
 	a.Do(func() {
 		access, err := AccessToken(ctx, a.Redis(), locker, "shop", refresh)
@@ -387,15 +422,17 @@ func changeLogin(w *sim.World, login, rotated string, n int) {
 
 	node.Delete("lock:shop")
 	node.Delete(refreshKey)
+	node.Delete(accessKey)
 	if login != "" {
 		node.Set(refreshKey, login, 0)
+		node.Set(accessKey, login, 0)
 	}
-	node.Delete(accessKey)
+	w.AdvanceTo(7 * time.Second) // longer than the token's margin
 	a.Resume()
-	w.AdvanceTo(time.Second)
+	w.AdvanceTo(8 * time.Second)
 
 	assert.Equal(w, login, node.Value(refreshKey))
-	assert.Empty(w, node.Value(accessKey))
+	assert.Equal(w, login, node.Value(accessKey))
 }
 
 // Without a logout, a loss must not discard the only valid refresh token.
