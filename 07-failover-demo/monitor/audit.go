@@ -37,6 +37,7 @@ func (l Limits) withDefaults() Limits {
 // that are created, deleted or migrated during the audit may or may not be reported.
 //
 // A report without problems means that all is well only if it is also [Report.Complete].
+// A replica can lack keys even if it reports a working link, so prefer the primary.
 //
 // Fencing counters, fair locks' queues and Guard values are skipped, even if they match.
 func Audit(ctx context.Context, rdb redis.UniversalClient, limits Limits) (Report, error) {

@@ -25,7 +25,7 @@ func (a *auditor) scanStandalone(ctx context.Context, rdb *redis.Client) error {
 }
 
 // scanCluster scans every primary. go-redis also visits those that are down and have no slots, so
-// the scan ends, without their errors, as soon as only they are left.
+// it cancels their scans, and ignores their errors, once only they are left.
 func (a *auditor) scanCluster(ctx context.Context, cluster *redis.ClusterClient) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -16,7 +16,8 @@ const OrdersSchema = `CREATE TABLE orders (
 var ErrSoldOut = errors.New("sold out")
 
 // Sell decrements the stock and records the order: both or neither. It is idempotent, so after an
-// outage or a rejection, you can acquire the lock and call it again.
+// outage or a rejection, you can acquire the lock and call it again. A fence does not order one
+// holder's goroutines, so make one call at a time.
 func Sell(ctx context.Context, db *sql.DB, item, orderID string, fence int64) error {
 	amount, err := Claim(ctx, db, item, fence) // Commits at once. Read only after it.
 	if err != nil {
