@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"go/format"
 	"go/token"
-	"maps"
 	"path"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -81,6 +79,16 @@ func (b *bundle) importAsLock(oldName, importPath string) {
 	}
 }
 
+// has reports whether the files are part of the bundle, as after an interrupted command.
+func (b *bundle) has(files gosource.Files) bool {
+	for name, text := range files {
+		if b.files[name] != text {
+			return false
+		}
+	}
+	return true
+}
+
 // isCode reports whether name is a Go file, but neither a test nor part of the shared test suite.
 func isCode(name string) bool {
 	isTest := strings.HasSuffix(name, "_test.go") || path.Dir(name) == suiteDir
@@ -132,9 +140,5 @@ const origin = "Copied from " + repo.ModulePath + ". See " + manifestFile + " an
 
 // originLine also matches the line of release 1, which has a commit.
 var originLine = regexp.MustCompile(`Copied from .* ` + regexp.QuoteMeta(licenseFile) + `\..*`)
-
-func anyHasOrigin(files gosource.Files) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(files)), originLine.MatchString)
-}
 
 func withOrigin(code string) string { return "// " + origin + "\n\n" + code }

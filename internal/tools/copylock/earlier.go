@@ -28,7 +28,7 @@ func findEarlierLock(p *plan) earlierLock {
 	}
 	if prefix, file, ok := readPrefix(e.files); ok {
 		e.prefix, e.prefixFile = &prefix, file
-	} else if record := p.dest.copied.record; record != nil && len(p.editedFiles(e.files)) == 0 {
+	} else if record := p.dest.copied.record; record != nil && p.dest.copied.matchesAll(e.files) {
 		e.prefix, e.prefixFile = &record.prefix, manifestFile
 	} else {
 		e.doubt = "the key prefix of the code in DEST could not be read"
@@ -71,7 +71,7 @@ func (p *plan) whyKeysMayDiffer() string {
 		return "the keys of your version of " + strings.Join(suspects, ", ") + " cannot be checked"
 	case production && p.bundle.target == "copy":
 		return "the callers of your production lock may pass WithKeyPrefix"
-	case !sameKeyDefinitions(code, joinCode(p.bundle.files)):
+	case !p.bundle.has(p.earlier.files) && !sameKeyDefinitions(code, joinCode(p.bundle.files)):
 		return "the previous copy builds its keys differently"
 	default:
 		return ""

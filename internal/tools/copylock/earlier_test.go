@@ -79,6 +79,17 @@ func TestEditThatMayChangeTheKeysNeedsAPrefix(t *testing.T) {
 	}
 }
 
+func TestEditMayCallOwnCodeThatSetsThePrefix(t *testing.T) {
+	f := newCopy(t)
+	f.write("house.go", "package saferelease\n\nvar house = []Option{WithKeyPrefix(\"shop:\")}\n")
+	require.NoError(t, os.Remove(f.path("doc.go"))) // so that the update changes something
+	assert.NotContains(t, f.mustLift(Options{Force: true}), "WARNING", "no edit calls it")
+
+	f.edit("locker.go", "range opts", "range append(house, opts...)")
+	f.outdate("locker.go")
+	f.assertNeedsPrefix("lift", Options{Force: true}, "lock:")
+}
+
 func TestOtherEditsNeedNoPrefix(t *testing.T) {
 	f := newRealFixture(t)
 	f.mustCopy(Options{Lock: "06", KeyPrefix: new("shop:")})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"go/scanner"
 	"go/token"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -39,11 +40,23 @@ func (p *plan) keepsEdit(name string) bool {
 func (p *plan) editsThatMayChangeKeys() (suspects []string) {
 	for _, name := range p.editedFiles(p.earlier.files) {
 		text := p.earlier.files[name]
-		if !p.wasCopied(name, text) && !p.bundle.hasAllKeyCode(text) {
+		if !p.wasCopied(name, text) && (!p.bundle.hasAllKeyCode(text) || p.ownCodeSetsPrefix(name)) {
 			suspects = append(suspects, name)
 		}
 	}
 	return suspects
+}
+
+// ownCodeSetsPrefix reports whether the user has added a file that mentions the key prefix to the
+// package of an edited file. Any edit may then call it.
+func (p *plan) ownCodeSetsPrefix(edited string) bool {
+	for name, text := range p.dest.goFiles(path.Dir(edited)) {
+		_, copied := p.existing[name]
+		if !copied && isCode(name) && strings.Contains(tokens(text), "KeyPrefix") {
+			return true
+		}
+	}
+	return false
 }
 
 // wasCopied reports whether the earlier copy got this text, apart from its origin line and a key

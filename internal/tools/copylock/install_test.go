@@ -144,3 +144,33 @@ func TestFirstCopyCanBeRepeatedAfterEachStep(t *testing.T) {
 		assert.Equal(t, whole.result(), f.result(), "after %d steps", done)
 	}
 }
+
+// Until the new lock has its prefix, only the manifest has one, and that is outdated.
+func TestSwapWithAnUnreadablePrefixCanBeRepeated(t *testing.T) {
+	f := newRealFixture(t)
+	f.mustCopy(Options{KeyPrefix: new("old:")})
+	f.edit("lock.go", `"old:"`, "appPrefix")
+	swap := Options{Force: true, KeyPrefix: new("lock:")}
+	require.NoError(t, os.MkdirAll(f.path(coreOptions+temporarySuffix+"/full"), fs.ModePerm))
+	_, err := f.lift(swap)
+	require.ErrorContains(t, err, "repeat it")
+
+	require.NoError(t, os.RemoveAll(f.path(coreOptions+temporarySuffix)))
+	f.assertPrefix("lock:", f.mustLift(swap))
+}
+
+func TestPartOfTheSameCopyIsNotAnotherLock(t *testing.T) {
+	for _, lock := range []string{"fair", "07"} {
+		whole := newRealFixture(t)
+		whole.mustLift(Options{Lock: lock})
+		for name, text := range whole.goFiles() {
+			if strings.Contains(name, "/") && name != coreOptions {
+				continue
+			}
+			f := newRealFixture(t)
+			f.write(coreOptions, whole.read(coreOptions))
+			f.write(name, text)
+			assert.NotContains(t, f.mustLift(Options{Lock: lock, Force: true}), "WARNING", name)
+		}
+	}
+}

@@ -46,7 +46,7 @@ func keyWarning(earlier earlierLock) string {
 // storageWarning returns "" unless the copy may use another Redis type or other nodes than the code
 // that it displaces.
 func storageWarning(earlier earlierLock, b *bundle) (warning string) {
-	if len(earlier.files) == 0 {
+	if b.has(earlier.files) {
 		return ""
 	}
 	oldCode, newCode := joinCode(earlier.files), joinCode(b.files)

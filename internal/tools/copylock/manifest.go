@@ -77,6 +77,12 @@ func (m manifest) names() []string { return slices.Sorted(maps.Keys(m)) }
 
 func (m manifest) matches(name, text string) bool { return m[name] == checksum(text) }
 
+func (m manifest) matchesAll(files gosource.Files) bool {
+	return !slices.ContainsFunc(files.Names(), func(name string) bool {
+		return !m.matches(name, files[name])
+	})
+}
+
 func (m manifest) String() string {
 	var text strings.Builder
 	for _, name := range m.names() {

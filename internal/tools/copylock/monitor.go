@@ -80,7 +80,7 @@ func (d destination) hasMonitor() bool {
 	listed := slices.ContainsFunc(d.copied.names(), func(name string) bool {
 		return inMonitor(name) && exists(d.path(name))
 	})
-	return listed || anyHasOrigin(d.goFiles("monitor"))
+	return listed || originLine.MatchString(d.goFiles("monitor")["monitor/monitor.go"])
 }
 
 // nameInMonitor returns a repository file's name in the copied monitor, and whether it is copied.
