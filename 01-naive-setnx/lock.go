@@ -101,7 +101,7 @@ func interruption(ctx context.Context, err error) error {
 	}
 	// A connection can notice the deadline before ctx does. A timeout at another time is an outage.
 	timedOut := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
-	deadline, _ := ctx.Deadline()
+	deadline, _ := ctx.Deadline() // If there is none, this is the zero time, which is long past.
 	if late := time.Since(deadline); timedOut && late >= 0 && late < time.Second {
 		return context.DeadlineExceeded
 	}

@@ -24,8 +24,8 @@ func (a *auditor) scanStandalone(ctx context.Context, rdb *redis.Client) error {
 	return a.scanServer(ctx, rdb, rdb)
 }
 
-// scanCluster scans every primary. go-redis also visits those that are down and have no slots, so
-// it cancels their scans, and ignores their errors, once only they are left.
+// scanCluster scans every primary. go-redis also visits those that are down and have no slots. Once
+// only they are left, their scans are cancelled and their errors ignored.
 func (a *auditor) scanCluster(ctx context.Context, cluster *redis.ClusterClient) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
