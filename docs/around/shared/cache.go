@@ -12,8 +12,7 @@ import (
 
 // Cached returns the value of key. On a miss, one caller runs fill and caches the result for ttl.
 // An empty value counts as a miss, so fill should return a placeholder instead, such as "none".
-// Code that changes what fill reads must call Invalidate. A stale value can still stay for ttl if a
-// fill loses its lock and then its connection, or if the network delays a duplicate of its SET.
+// Code that changes what fill reads must call Invalidate.
 //
 // The lock has the same name as the entry, so a locker on the same Redis needs a key prefix.
 // Without one, a miss returns an error, and a concurrent call can return the lock's token as the
@@ -27,15 +26,43 @@ func Cached(
 		if err != nil {
 			return "", err
 		}
-		err = rdb.Set(ctx, key, value, ttl).Err() // Even after an error, it may be stored.
-		// If the lock was lost, Invalidate has not waited for this fill, so the value may be stale.
-		// The caller's cancellation is not a loss, so it must not fail this check.
-		if watchdog.FromContext(ctx).Extend(context.WithoutCancel(ctx), lockTTL) != nil {
-			return value, deleteEntry(ctx, rdb, key)
-		}
-		return value, err
+		return value, storeEntry(ctx, rdb, key, value, ttl)
 	}
 	return loadOrCompute(ctx, locker, key, loader(rdb, key), fillAndStore)
+}
+
+// unconfirmedTTL limits how long a SET that arrives after Invalidate can serve the old value.
+const unconfirmedTTL = 5 * time.Second
+
+// confirmScript never creates or replaces a value, so it cannot undo Invalidate.
+const confirmScript = `-- confirm: 1 confirmed, 0 the entry has changed
+local key, value, ttl = KEYS[1], ARGV[1], ARGV[2]
+if redis.call('GET', key) ~= value then return 0 end
+if tonumber(ttl) > 0 then redis.call('PEXPIRE', key, ttl) else redis.call('PERSIST', key) end
+return 1`
+
+// storeEntry stores value briefly, and gives it its full ttl only if the lock is still held.
+func storeEntry(
+	ctx context.Context, rdb redis.UniversalClient, key, value string, ttl time.Duration,
+) error {
+	firstTTL := unconfirmedTTL
+	if ttl > 0 {
+		firstTTL = min(ttl, unconfirmedTTL)
+	}
+	err := rdb.Set(ctx, key, value, firstTTL).Err() // Even after an error, it may be stored.
+
+	// If the lock was lost, Invalidate has not waited for this fill, so the value may be stale.
+	// The caller's cancellation is not a loss, so it must not fail this check.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unconfirmedTTL)
+	defer cancel()
+	if watchdog.FromContext(ctx).Extend(ctx, lockTTL) != nil {
+		return deleteEntry(ctx, rdb, key)
+	}
+	if ttl == firstTTL {
+		return err
+	}
+	confirmErr := rdb.Eval(ctx, confirmScript, []string{key}, value, ttl.Milliseconds()).Err()
+	return errors.Join(err, confirmErr)
 }
 
 // Invalidate deletes the entry. Call it after the change has been committed, and retry if it fails.

@@ -1,6 +1,7 @@
 package shared
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -107,6 +108,7 @@ func TestCachedOnABrokenConnection(t *testing.T) {
 		assert.Equal(trial, "95", price)
 		assert.Equal(trial, 1, fills)
 		assert.Equal(trial, "95", trial.Node.Value(priceKey))
+		assert.Greater(trial, trial.Node.TTL(priceKey), 59*time.Minute)
 		assert.Empty(trial, trial.Node.Value("lock:"+priceKey))
 	})
 }
@@ -144,13 +146,15 @@ func TestCachedAfterTheCallerCancels(t *testing.T) {
 				w.AdvanceTo(time.Second)
 				assert.Equal(t, tt.want, node.Value(priceKey))
 				assert.Empty(t, node.Value("lock:"+priceKey))
+				w.AdvanceTo(59 * time.Minute)
+				assert.Equal(t, tt.want, node.Value(priceKey))
 			})
 		})
 	}
 }
 
-// This is a documented limit: A stores the old price after Invalidate, and cannot delete it again.
-func TestCachedStaysStaleAfterALossAndAPartition(t *testing.T) {
+// A stores the old price after Invalidate, and cannot delete it again.
+func TestCachedAfterALossAndAPartition(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		node := w.AddNode("Redis")
 		a, b := w.AddClient("A", node), w.AddClient("B", node)
@@ -163,10 +167,107 @@ func TestCachedStaysStaleAfterALossAndAPartition(t *testing.T) {
 		a.Resume()
 		a.Partition()
 		a.Resume()
-		w.AdvanceTo(59 * time.Minute)
-		assert.Equal(t, "95", node.Value(priceKey))
-		assert.Equal(t, time.Minute, node.TTL(priceKey))
+		require.Equal(t, "95", node.Value(priceKey))
+		w.AdvanceTo(5 * time.Second)
+		assert.Empty(t, node.Value(priceKey))
 	})
+}
+
+// go-redis resends A's SET, and the first send arrives after Invalidate.
+func TestCachedAfterADelayedSET(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		a, b := w.AddClient("A", node), w.AddClient("B", node)
+		late := a.DeliverLate(resp.Named("SET"))
+		_, err := cachedPrice(a, fill95)
+		require.NoError(t, err)
+		require.Equal(t, time.Hour, node.TTL(priceKey))
+		require.NoError(t, Invalidate(ctx, b.Redis(), watchdog.New(b.Redis()), priceKey))
+
+		late.Deliver()
+		require.Equal(t, "95", node.Value(priceKey))
+		w.AdvanceTo(w.Now() + 5*time.Second)
+		assert.Empty(t, node.Value(priceKey))
+	})
+}
+
+// A's confirmation of the old price arrives after Invalidate, and perhaps after the next fill.
+func TestCachedAfterADelayedConfirmation(t *testing.T) {
+	for _, next := range []string{"", "80"} {
+		t.Run("the entry is "+cmp.Or(next, "missing"), func(t *testing.T) {
+			timeline.Run(t, func(w *sim.World) {
+				node := w.AddNode("Redis")
+				a, b := w.AddClient("A", node), w.AddClient("B", node)
+				late := a.DeliverLate(resp.Named("confirm"))
+				_, err := cachedPrice(a, fill95)
+				require.NoError(t, err)
+				require.NoError(t, Invalidate(ctx, b.Redis(), watchdog.New(b.Redis()), priceKey))
+				if next != "" {
+					node.Set(priceKey, next, time.Minute)
+				}
+				ttl := node.TTL(priceKey)
+
+				late.Deliver()
+				assert.Equal(t, next, node.Value(priceKey))
+				assert.Equal(t, ttl, node.TTL(priceKey))
+			})
+		})
+	}
+}
+
+func TestCachedSetsTheTTL(t *testing.T) {
+	for _, ttl := range []time.Duration{0, time.Second, 5 * time.Second, time.Hour} {
+		t.Run(ttl.String(), func(t *testing.T) {
+			timeline.Run(t, func(w *sim.World) {
+				node := w.AddNode("Redis")
+				rdb := w.AddClient("A", node).Redis()
+				_, err := Cached(ctx, rdb, watchdog.New(rdb), priceKey, ttl, fill95)
+				require.NoError(t, err)
+				assert.Equal(t, "95", node.Value(priceKey))
+				assert.Equal(t, cmp.Or(ttl, sim.Forever), node.TTL(priceKey))
+			})
+		})
+	}
+}
+
+// A slow confirmation still counts. One that is too slow costs another fill, but fails no call.
+func TestCachedWithASlowConfirmation(t *testing.T) {
+	for delay, want := range map[time.Duration]time.Duration{
+		4 * time.Second: time.Hour,
+		6 * time.Second: 0,
+	} {
+		t.Run(delay.String(), func(t *testing.T) {
+			timeline.Run(t, func(w *sim.World) {
+				node := w.AddNode("Redis")
+				a := w.AddClient("A", node)
+				a.PauseBefore(resp.Named("confirm"))
+				var price string
+				var err error
+				a.Do(func() { price, err = cachedPrice(a, fill95) })
+				w.AdvanceTo(delay)
+				a.Resume()
+
+				require.NoError(t, err)
+				assert.Equal(t, "95", price)
+				assert.Equal(t, want, node.TTL(priceKey))
+			})
+		})
+	}
+}
+
+// No hash tag can put a second key into this key's slot, so Cached must not need one.
+func TestCachedWhileItsSlotMigrates(t *testing.T) {
+	const key = "search:{}"
+	cluster := redistest.StartCluster(t)
+	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{cluster.Primary.Addr()}})
+	t.Cleanup(func() { _ = rdb.Close() })
+	locker := watchdog.New(redistest.Start(t).Client(t), watchdog.WithRequestTimeout(5*time.Second))
+
+	cluster.BeginMigration(key)
+	_, err := Cached(ctx, rdb, locker, key, time.Hour, fill95)
+	require.NoError(t, err)
+	assert.Equal(t, "95", rdb.Get(ctx, key).Val())
+	assert.InDelta(t, 60, rdb.TTL(ctx, key).Val().Minutes(), 1)
 }
 
 // B changes the price while A's slow fill is returning the old one.
@@ -211,7 +312,7 @@ func TestInvalidateDuringAFill(t *testing.T) {
 				price.Store(80)
 				locker := watchdog.New(b.Redis())
 				assert.NoError(t, Invalidate(tt.writerCtx, b.Redis(), locker, priceKey))
-				w.AdvanceTo(5 * time.Second)
+				w.AdvanceTo(5 * time.Second) // before an unconfirmed value would expire
 
 				got, err := cachedPrice(a, slowFill)
 				require.NoError(t, err)
