@@ -12,11 +12,16 @@ import (
 
 // Cached returns the value of key. On a miss, one caller runs fill and caches the result for ttl.
 // An empty value counts as a miss, so fill should return a placeholder instead, such as "none".
-// Code that changes what fill reads must call Invalidate.
+//
+// Code that changes what fill reads must call Invalidate. A stale value can still stay for ttl if
+// the network delays both a SET and its confirmation, or if a failover loses Invalidate's DEL.
 //
 // The lock has the same name as the entry, so a locker on the same Redis needs a key prefix.
 // Without one, a miss returns an error, and a concurrent call can return the lock's token as the
 // value.
+//
+// Cached needs permission for GET, SET, DEL, EVAL and PEXPIRE, and for PERSIST if ttl is 0. If
+// Redis refuses the confirmation, Cached returns no error, and the entry lasts five seconds.
 func Cached(
 	ctx context.Context, rdb redis.UniversalClient, locker *watchdog.Locker,
 	key string, ttl time.Duration, fill func(context.Context) (string, error),
@@ -41,7 +46,8 @@ if redis.call('GET', key) ~= value then return 0 end
 if tonumber(ttl) > 0 then redis.call('PEXPIRE', key, ttl) else redis.call('PERSIST', key) end
 return 1`
 
-// storeEntry stores value briefly, and gives it its full ttl only if the lock is still held.
+// storeEntry stores value briefly. If the lock is still held, it then confirms the value, which
+// gives it its full ttl.
 func storeEntry(
 	ctx context.Context, rdb redis.UniversalClient, key, value string, ttl time.Duration,
 ) error {
@@ -58,11 +64,10 @@ func storeEntry(
 	if watchdog.FromContext(ctx).Extend(ctx, lockTTL) != nil {
 		return deleteEntry(ctx, rdb, key)
 	}
-	if ttl == firstTTL {
-		return err
+	if err != nil || ttl == firstTTL {
+		return err // A failed SET may still be on its way, so it must not be confirmed.
 	}
-	confirmErr := rdb.Eval(ctx, confirmScript, []string{key}, value, ttl.Milliseconds()).Err()
-	return errors.Join(err, confirmErr)
+	return rdb.Eval(ctx, confirmScript, []string{key}, value, ttl.Milliseconds()).Err()
 }
 
 // Invalidate deletes the entry. Call it after the change has been committed, and retry if it fails.

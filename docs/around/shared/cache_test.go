@@ -215,6 +215,42 @@ func TestCachedAfterADelayedConfirmation(t *testing.T) {
 	}
 }
 
+// The path to the cache stalls, and the locks are on another Redis. A confirmation would wait
+// behind the SET, so it would delay the caller, and then give the old price its full TTL.
+func TestCachedDoesNotConfirmAnUnansweredSET(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		locks, cache := w.AddNode("Locks"), w.AddNode("Cache")
+		a, b := w.AddClient("A", locks), w.AddClient("B", locks)
+		rdb := a.Connect(cache, func(o *redis.Options) { o.ContextTimeoutEnabled = true })
+		late := a.DeliverLate(resp.Named("SET"))
+		a.DeliverLate(resp.Named("confirm"))
+		ctx, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
+		defer cancel()
+
+		price, err := Cached(ctx, rdb, watchdog.New(a.Redis()), priceKey, time.Hour, fill95)
+		require.NoError(t, err)
+		assert.Equal(t, "95", price)
+		assert.Less(t, w.Now(), 201*time.Millisecond, "Cached waited for a confirmation")
+
+		require.NoError(t, Invalidate(ctx, b.Connect(cache), watchdog.New(b.Redis()), priceKey))
+		late.Deliver()
+		assert.Equal(t, 5*time.Second, cache.TTL(priceKey))
+	})
+}
+
+// A crash before the confirmation must not let an entry outlive a short TTL.
+func TestCachedNeverStoresForLongerThanAsked(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		a := w.AddClient("A", node)
+		a.CrashAfter(resp.Named("SET"))
+		a.Do(func() {
+			_, _ = Cached(ctx, a.Redis(), watchdog.New(a.Redis()), priceKey, time.Second, fill95)
+		})
+		assert.Equal(t, time.Second, node.TTL(priceKey))
+	})
+}
+
 func TestCachedSetsTheTTL(t *testing.T) {
 	for _, ttl := range []time.Duration{0, time.Second, 5 * time.Second, time.Hour} {
 		t.Run(ttl.String(), func(t *testing.T) {
@@ -327,9 +363,10 @@ func TestInvalidateOutwaitsACrashedFill(t *testing.T) {
 	timeline.Run(t, func(w *sim.World) {
 		node := w.AddNode("Redis")
 		a, b := w.AddClient("A", node), w.AddClient("B", node)
-		a.CrashAfter(func(args []string) bool { return resp.Name(args) == "SET" })
+		a.CrashAfter(resp.Named("confirm"))
 		a.Do(func() { _, _ = cachedPrice(a, fill95) })
-		require.Equal(t, "95", node.Value(priceKey))
+		require.Equal(t, time.Hour, node.TTL(priceKey))
+		require.NotEmpty(t, node.Value("lock:"+priceKey))
 
 		assert.NoError(t, Invalidate(ctx, b.Redis(), watchdog.New(b.Redis()), priceKey))
 		assert.Empty(t, node.Value(priceKey))
