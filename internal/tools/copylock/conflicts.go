@@ -2,6 +2,7 @@ package copylock
 
 import (
 	"path"
+	"slices"
 	"strings"
 
 	"example.com/redislock/internal/tools/gosource"
@@ -22,7 +23,7 @@ func (p *plan) conflictsIn(dir string) (found, conflicting []string) {
 	var ours string // the name of the copied package
 	declaredIn := map[string]string{}
 	for name, text := range p.bundle.files {
-		if path.Dir(name) != dir || path.Ext(name) != ".go" {
+		if path.Dir(name) != dir || path.Ext(name) != ".go" || slices.Contains(p.kept, name) {
 			continue
 		}
 		ours = strings.TrimSuffix(gosource.PackageName(text), "_test")
@@ -30,9 +31,14 @@ func (p *plan) conflictsIn(dir string) (found, conflicting []string) {
 			declaredIn[id] = name
 		}
 	}
+	if ours == "" {
+		return nil, nil // The bundle adds no code to this directory.
+	}
 	files := p.dest.goFiles(dir)
 	for name := range p.existing {
-		delete(files, name)
+		if !slices.Contains(p.kept, name) {
+			delete(files, name)
+		}
 	}
 
 	for _, name := range files.Names() {

@@ -129,12 +129,12 @@ var alignment = regexp.MustCompile(` +`)
 // toCoreNames lets a copy without the shared core be compared with one that has it.
 var toCoreNames = strings.NewReplacer("redisKey", "RedisKey", "l.opts.keyPrefix", "o.KeyPrefix")
 
-// joinCode returns the lock's code without gofmt's alignment.
+// joinCode returns the lock's code without its comments and gofmt's alignment.
 func joinCode(files gosource.Files) (code string) {
 	for name, text := range files {
 		if isLockCode(name) {
-			code += alignment.ReplaceAllString(text, " ")
+			code += alignment.ReplaceAllString(withoutComments(text), " ")
 		}
 	}
-	return toCoreNames.Replace(code)
+	return toCoreNames.Replace(strings.ReplaceAll(code, " \n", "\n"))
 }

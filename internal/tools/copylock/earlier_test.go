@@ -80,14 +80,33 @@ func TestEditThatMayChangeTheKeysNeedsAPrefix(t *testing.T) {
 }
 
 func TestEditMayCallOwnCodeThatSetsThePrefix(t *testing.T) {
-	f := newCopy(t)
-	f.write("house.go", "package saferelease\n\nvar house = []Option{WithKeyPrefix(\"shop:\")}\n")
-	require.NoError(t, os.Remove(f.path("doc.go"))) // so that the update changes something
-	assert.NotContains(t, f.mustLift(Options{Force: true}), "WARNING", "no edit calls it")
+	for _, tc := range []struct{ file, text, call string }{
+		{"house.go", `package saferelease; var house = WithKeyPrefix("shop:")`, "house(&l.opts)"},
+		{
+			"internal/lockcore/house.go",
+			`package lockcore; func (o *Options) House() { o.KeyPrefix = "shop:" }`,
+			"l.opts.House()",
+		},
+	} {
+		f := newCopy(t)
+		f.write(tc.file, tc.text)
+		require.NoError(t, os.Remove(f.path("doc.go"))) // so that the update changes something
+		assert.NotContains(t, f.mustLift(Options{Force: true}), "WARNING", "no edit calls it")
 
-	f.edit("locker.go", "range opts", "range append(house, opts...)")
-	f.outdate("locker.go")
-	f.assertNeedsPrefix("lift", Options{Force: true}, "lock:")
+		const loop = "for _, opt := range opts {"
+		f.edit("locker.go", loop, tc.call+"\n\t"+loop)
+		f.outdate("locker.go")
+		f.assertNeedsPrefix("lift", Options{Force: true}, "lock:")
+	}
+}
+
+func TestCommentOnAKeyDefinitionNeedsNoPrefix(t *testing.T) {
+	f := newRealFixture(t)
+	f.mustLift(Options{Lock: "07"})
+	const definition = `counterPrefix = "fence:"`
+	f.edit("fence.go", definition, definition+" // Never change this.")
+	f.outdate("fence.go")
+	assert.NotContains(t, f.mustLift(Options{Lock: "07", Force: true}), "WARNING")
 }
 
 func TestOtherEditsNeedNoPrefix(t *testing.T) {

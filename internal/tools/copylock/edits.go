@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"go/scanner"
 	"go/token"
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -40,20 +39,22 @@ func (p *plan) keepsEdit(name string) bool {
 func (p *plan) editsThatMayChangeKeys() (suspects []string) {
 	for _, name := range p.editedFiles(p.earlier.files) {
 		text := p.earlier.files[name]
-		if !p.wasCopied(name, text) && (!p.bundle.hasAllKeyCode(text) || p.ownCodeSetsPrefix(name)) {
+		if !p.wasCopied(name, text) && (!p.bundle.hasAllKeyCode(text) || p.ownCodeSetsPrefix()) {
 			suspects = append(suspects, name)
 		}
 	}
 	return suspects
 }
 
-// ownCodeSetsPrefix reports whether the user has added a file that mentions the key prefix to the
-// package of an edited file. Any edit may then call it.
-func (p *plan) ownCodeSetsPrefix(edited string) bool {
-	for name, text := range p.dest.goFiles(path.Dir(edited)) {
-		_, copied := p.existing[name]
-		if !copied && isCode(name) && strings.Contains(tokens(text), "KeyPrefix") {
-			return true
+// ownCodeSetsPrefix reports whether the user has added a file that mentions the key prefix to one
+// of the lock's packages. Any edit may then call it.
+func (p *plan) ownCodeSetsPrefix() bool {
+	for _, dir := range dirsOf(p.earlier.files.Names()) {
+		for name, text := range p.dest.goFiles(dir) {
+			_, copied := p.existing[name]
+			if !copied && isCode(name) && strings.Contains(tokens(text), "KeyPrefix") {
+				return true
+			}
 		}
 	}
 	return false
@@ -62,14 +63,15 @@ func (p *plan) ownCodeSetsPrefix(edited string) bool {
 // wasCopied reports whether the earlier copy got this text, apart from its origin line and a key
 // prefix that it defines.
 func (p *plan) wasCopied(name, text string) bool {
-	prefix := defaultPrefix
+	// A search and replace of the default prefix may have changed the record too.
+	versions := append(withPrefix(text, defaultPrefix), text)
 	if record := p.dest.copied.record; record != nil {
-		prefix = record.prefix
+		versions = append(versions, withPrefix(text, record.prefix)...)
 	}
 	origins := []string{
 		originLine.FindString(p.existing[name]), originLine.FindString(p.bundle.files[name]),
 	}
-	for _, text := range append(withPrefix(text, prefix), text) {
+	for _, text := range versions {
 		for _, origin := range origins {
 			if p.dest.copied.matches(name, originLine.ReplaceAllLiteralString(text, origin)) {
 				return true

@@ -51,6 +51,35 @@ func TestEditStaysBesideANewPrefix(t *testing.T) {
 	assert.NotContains(t, f.read("lock.go"), "250 * time.Millisecond")
 }
 
+// A search and replace in every file also changes the prefix that redislock.sum records.
+func TestEditStaysAfterThePrefixIsReplacedEverywhere(t *testing.T) {
+	f := newRealFixture(t)
+	f.mustCopy(Options{Lock: "06"})
+	f.edit("lock.go", "250 * time.Millisecond", "time.Second")
+	for _, name := range []string{"lock.go", manifestFile} {
+		f.write(name, strings.ReplaceAll(f.read(name), `"lock:"`, `"shop:"`))
+	}
+	f.assertPrefix("shop:", f.mustCopy(Options{Lock: "06", Force: true}))
+	assert.NotContains(t, f.read("lock.go"), "250 * time.Millisecond")
+}
+
+func TestConflictsAreThoseOfTheEditsThatStay(t *testing.T) {
+	const warning = "will not compile"
+	f := newFixture(t)
+	f.mustLift(Options{})
+	f.edit("options.go", "type Option int\n", "")
+	f.write("mine.go", "package three\n\ntype Option int\n")
+	assert.NotContains(t, f.mustLift(Options{}), warning, "the declaration has only moved")
+
+	f = newFixture(t)
+	f.mustLift(Options{})
+	f.edit("lock.go", "\npackage three", "\npackage mine")
+	f.edit("options.go", "\npackage three", "\npackage mine")
+	f.outdate("options.go")
+	_, err := f.lift(Options{Package: "three"})
+	assert.ErrorContains(t, err, "lock.go is in package mine, not three")
+}
+
 // The audit would keep the old prefix.
 func TestEditedFileThatQuotesThePrefixGetsTheNewOne(t *testing.T) {
 	f := newRealFixture(t)
