@@ -95,9 +95,6 @@ func (g *Guard) send(ctx context.Context, req *lockcore.Request, fence int64) (s
 	if g.clientErr != nil {
 		return "", g.clientErr
 	}
-	if err := lockcore.CheckShards(g.rdb); err != nil {
-		return "", err
-	}
 	if fence < 1 {
 		return "", fmt.Errorf("invalid fencing token %d", fence)
 	}
@@ -105,9 +102,6 @@ func (g *Guard) send(ctx context.Context, req *lockcore.Request, fence int64) (s
 	if err != nil {
 		lockcore.RethrowPanic(err)
 		return "", lockcore.WithContextError(ctx, err)
-	}
-	if err := lockcore.CheckShards(g.rdb); err != nil {
-		return "", lockcore.MarkUnknownOutcome(err) // the reply may be a new shard's
 	}
 	return parseGuardReply(reply, fence)
 }

@@ -52,9 +52,6 @@ func (l *Lease) acceptGrant(reply any, granted Validity) error {
 	if err := l.ParseGrant(reply); err != nil {
 		return err
 	}
-	if err := CheckShards(l.server.Client); err != nil {
-		return MarkUnknownOutcome(err) // the grant may be a new shard's, so roll it back
-	}
 	if !InFuture(granted.Deadline()) {
 		return ErrLateReply
 	}

@@ -3,7 +3,6 @@ package lockcore
 import (
 	"context"
 	"errors"
-	"fmt"
 	"reflect"
 
 	"github.com/redis/go-redis/v9"
@@ -15,10 +14,7 @@ var _ *redis.MultiDBClient
 
 // These match go-redis's clients, and also a type that embeds one.
 type (
-	ring interface {
-		Options() *redis.RingOptions
-		Len() int
-	}
+	ring          interface{ SetAddrs(map[string]string) }
 	multiDBClient interface{ ActiveDatabaseID() int }
 	autoPipeliner interface {
 		Config() redis.AutoPipelineOptions
@@ -32,8 +28,9 @@ func CheckClient(rdb redis.UniversalClient) error {
 		return errors.New("no Redis client")
 	}
 	switch rdb.(type) {
-	case multiDBClient:
-		return switchesServersError("a MultiDBClient")
+	case ring, multiDBClient:
+		return errors.New("a Ring or a MultiDBClient is unsafe, because it can move keys to " +
+			"another server: use a Client or a ClusterClient")
 	case autoPipeliner:
 		// With a ClusterClient, it can report a failure to connect for a command that it has sent.
 		if !wrapsPlainClient(rdb) {
@@ -41,22 +38,7 @@ func CheckClient(rdb redis.UniversalClient) error {
 				"use a Client, or a ClusterClient without auto-pipelining")
 		}
 	}
-	return CheckShards(rdb)
-}
-
-// CheckShards is the part of CheckClient that must be repeated, because a Ring can gain a shard at
-// any time.
-func CheckShards(rdb redis.UniversalClient) error {
-	// Options has the initial shards, and Len counts those that are up now.
-	if r, ok := rdb.(ring); ok && (len(r.Options().Addrs) != 1 || r.Len() > 1) {
-		return switchesServersError("a Ring without a single fixed shard")
-	}
 	return nil
-}
-
-func switchesServersError(client string) error {
-	return fmt.Errorf("%s is unsafe, because it moves keys to another server when one fails: "+
-		"use a Client or a ClusterClient", client)
 }
 
 // wrapsPlainClient reports whether the pipeliner belongs to a redis.Client. go-redis has no getter

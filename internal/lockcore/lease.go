@@ -2,7 +2,6 @@ package lockcore
 
 import (
 	"context"
-	"fmt"
 	"sync/atomic"
 	"time"
 )
@@ -49,9 +48,6 @@ type Lease struct {
 
 // NewLease returns a lease with a new token, for one attempt of a call.
 func (s *Server) NewLease(call *Call) (*Lease, error) {
-	if err := CheckShards(s.Client); err != nil {
-		return nil, fmt.Errorf("lock: %w", err)
-	}
 	token, err := call.Options.NewToken()
 	if err != nil {
 		return nil, err

@@ -29,9 +29,6 @@ type Lease struct {
 
 // NewLease returns a lease with a new token, for one attempt of a call.
 func (nodes Nodes) NewLease(call *lockcore.Call) (*Lease, error) {
-	if err := nodes.checkShards(); err != nil {
-		return nil, err
-	}
 	token, err := call.Options.NewToken()
 	if err != nil {
 		return nil, err

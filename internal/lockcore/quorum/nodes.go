@@ -74,16 +74,6 @@ func validateClients(clients []redis.UniversalClient) error {
 	return nil
 }
 
-// checkShards returns an error if a node's client has become unsafe since NewNodes.
-func (nodes Nodes) checkShards() error {
-	for i, n := range nodes {
-		if err := lockcore.CheckShards(n.server.Client); err != nil {
-			return fmt.Errorf("lock: node %d: %w", i+1, err)
-		}
-	}
-	return nil
-}
-
 // serverID returns the normalized address of a client's server, or the client's identity if it has
 // no fixed address. It resolves no names, so it cannot recognize two names of one host.
 func serverID(rdb redis.UniversalClient) string {

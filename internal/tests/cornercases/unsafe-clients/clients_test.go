@@ -87,37 +87,14 @@ func TestSafeClientsWork(t *testing.T) {
 }
 
 func TestClientsThatSwitchServersAreRefused(t *testing.T) {
-	for name, tt := range map[string]struct {
-		connect connector
-		named   string
-	}{
-		"Ring":                     {ringOfTwo, "Ring"},
-		"Ring with one live shard": {ringWithDeadShard, "Ring"},
-		"Ring with an added shard": {ringWithAddedShard, "Ring"},
-		"Ring without shards yet":  {emptyRing, "Ring"},
-		"MultiDBClient":            {multiDB, "MultiDBClient"},
-		"embedded Ring":            {embedded(ringOfTwo), "Ring"},
-		"embedded MultiDBClient":   {embedded(multiDB), "MultiDBClient"},
-	} {
+	for name, connect := range map[string]connector{"Ring": ring, "MultiDBClient": multiDB} {
 		t.Run(name, func(t *testing.T) {
-			rdb := tt.connect(t)
+			bare, inStruct := connect(t), embedded(connect)(t)
 			for _, u := range users() {
-				assertRefused(t, u, rdb, tt.named)
+				assertRefused(t, u, bare, name)
+				assertRefused(t, u, inStruct, name)
 			}
 		})
-	}
-}
-
-// To stay small, a lock.go does not count the shards.
-func TestRingOfOneShardWorksOnlyWithProductionLocks(t *testing.T) {
-	for _, rdb := range []redis.UniversalClient{ringOfOne(t), embedded(ringOfOne)(t)} {
-		for _, u := range users() {
-			if u.isSmall {
-				assertRefused(t, u, rdb, "Ring")
-			} else {
-				assert.NoError(t, u.use(t.Context(), rdb), u.name)
-			}
-		}
 	}
 }
 
@@ -145,7 +122,7 @@ func TestProductionLocksRefuseUnsafeAutoPipelining(t *testing.T) {
 }
 
 func TestEveryNodeOfAQuorumIsChecked(t *testing.T) {
-	nodes := []redis.UniversalClient{plain(t), plain(t), ringOfTwo(t)}
+	nodes := []redis.UniversalClient{plain(t), plain(t), ring(t)}
 	for _, ch := range []locks.Chapter{
 		locks.Production06, locks.Small06, locks.Production07, locks.Small07,
 	} {

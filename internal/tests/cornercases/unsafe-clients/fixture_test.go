@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
@@ -47,39 +46,10 @@ func multiDB(t *testing.T) redis.UniversalClient {
 	return closeAtEnd(t, rdb)
 }
 
-func newRing(t *testing.T, addrs map[string]string) *redis.Ring {
-	opts := &redis.RingOptions{Addrs: addrs, DialerRetries: 1}
+// ring has a single shard. Even that is unsafe, because SetAddrs can replace it.
+func ring(t *testing.T) redis.UniversalClient {
+	opts := &redis.RingOptions{Addrs: map[string]string{"a": newServer(t)}}
 	return closeAtEnd(t, redis.NewRing(opts))
-}
-
-func emptyRing(t *testing.T) redis.UniversalClient { return newRing(t, nil) }
-
-func ringOfOne(t *testing.T) redis.UniversalClient {
-	return newRing(t, map[string]string{"a": newServer(t)})
-}
-
-func ringOfTwo(t *testing.T) redis.UniversalClient {
-	return newRing(t, map[string]string{"a": newServer(t), "b": newServer(t)})
-}
-
-func ringWithDeadShard(t *testing.T) redis.UniversalClient {
-	dead := miniredis.RunT(t)
-	dead.SetError("ERR out of order")
-	ring := newRing(t, map[string]string{"a": newServer(t), "b": dead.Addr()})
-	require.Eventually(t, func() bool { return ring.Len() == 1 }, time.Minute, time.Millisecond)
-	return ring
-}
-
-func ringWithAddedShard(t *testing.T) redis.UniversalClient {
-	ring := ringOfOne(t)
-	addShard(t, ring)
-	return ring
-}
-
-// addShard gives a ringOfOne a second shard.
-func addShard(t *testing.T, rdb redis.UniversalClient) {
-	ring := rdb.(*redis.Ring)
-	ring.SetAddrs(map[string]string{"a": ring.Options().Addrs["a"], "b": newServer(t)})
 }
 
 func wrapped(connect connector) connector {
