@@ -8,7 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Fail to compile before go-redis v9.24, which added this type. In v9.16 to v9.23, two callers can
+// Fail to compile before go-redis v9.24, which added this type. In v9.15 to v9.23, two callers can
 // share a connection and read each other's replies. Earlier versions ignore NoRetry.
 var _ *redis.MultiDBClient
 
