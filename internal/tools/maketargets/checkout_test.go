@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -43,12 +44,42 @@ func runInCheckout(t *testing.T, program string, args ...string) string {
 	return output
 }
 
+// makeAsOnWindows runs make with an empty PATH, and with the variable that identifies Windows.
+func makeAsOnWindows(t *testing.T, args ...string) string {
+	t.Helper()
+	skipWithout(t, "make")
+	env := append(repo.CleanEnv(), "PATH="+t.TempDir(), "OS=Windows_NT")
+	output, status, err := repotest.Real(t).Exec(env, "make", args...)
+	require.NoError(t, err)
+	require.Zero(t, status, output)
+	return output
+}
+
 func TestMakeHelpIsGroupedAndFitsATerminal(t *testing.T) {
-	skipWithout(t, "sh", "awk")
-	help := runInCheckout(t, "make", "help")
+	help := makeAsOnWindows(t)
 	assert.Regexp(t, `(?s)^Learn.*README.*go test .*make exercise .*make try .*make tour `, help)
 	assert.Regexp(t, `(?s)\nMaintain.*\n  make lint `, help)
 	assert.Empty(t, term.TooWide(help))
+
+	makefile := repotest.ReadFile(t, repotest.Real(t).Path("Makefile"))
+	for _, rule := range regexp.MustCompile(`(?m)^([a-z]+):`).FindAllStringSubmatch(makefile, -1) {
+		if target := rule[1]; target != "help" {
+			assert.Contains(t, help, "  make "+target+" ")
+		}
+	}
+}
+
+// cmd and PowerShell have no Unix tools, and cmd has no single quotes.
+func TestMakeRunsOnlyGoOnWindows(t *testing.T) {
+	const targets = "exercise try solution diff tour 03 break run play mutate explore demo " +
+		"copy lift test gen check"
+	for target := range strings.FieldsSeq(targets) {
+		commands := makeAsOnWindows(t, "--dry-run", target)
+		assert.Regexp(t, `^(go [^'\n]+\n)+$`, commands, target)
+		if target != "demo" {
+			assert.Contains(t, commands, quickBuild, target)
+		}
+	}
 }
 
 func TestMakeIgnoresAWorkspace(t *testing.T) {

@@ -1,0 +1,1 @@
+QUICK_FLAG = -gcflags=example.com/redislock/...=-N -l -dwarf=false
