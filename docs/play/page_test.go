@@ -270,6 +270,16 @@ func (p *player) testSmallScreens() {
 		}
 	})
 
+	p.subtest("shared addresses are shown to the end, where they differ", func(t *testing.T) {
+		p.resize(390, 720)
+		p.visit("#2/AAtBA")
+		p.click("#verdict summary")
+		var clipped []bool
+		p.eval(&clipped, `[...document.querySelectorAll("#verdict code")]
+			.map(e => e.scrollWidth > e.clientWidth)`)
+		require.Equal(t, []bool{false, false, false}, clipped)
+	})
+
 	p.subtest("a dead end leaves room for the timeline", func(t *testing.T) {
 		p.resize(390, 720)
 		p.visit("#2/AtB")
