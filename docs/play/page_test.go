@@ -131,12 +131,13 @@ func (p *player) testPlay() {
 			p.click(moveButton(move))
 		}
 		p.waitForText("#tip", "A's GET returned B's token. You cannot break it from here.")
-		p.click("#undo")
-		p.waitForText("#tip", "You cannot break it from here.")
 		p.click("#back")
 		p.waitFor("schedule === 'A'")
-		p.waitForText("#tip", "You can break it in 4 moves. "+p.levels[1].Hint)
-		p.waitForText("#hint", "Show me")
+		require.Empty(t, p.text("#tip"), "nobody asked for a hint")
+		p.play("B")
+		p.waitForText("#tip", "You cannot break it from here.")
+		p.click("#again")
+		require.Empty(t, p.text("#tip"), "nobody asked for a hint")
 	})
 
 	// A layout shift would make a fast player hit the wrong button.

@@ -23,7 +23,7 @@ let level;
 let allSchedules; // the level's complete schedules
 let schedule; // the moves so far, such as "AAtBA"
 let addressProblem; // what is wrong with the address, or ""
-let hint = Hint.NONE;
+let hint; // the help that the player has requested for this schedule
 let firstClicked; // the control on which the latest series of clicks began
 
 // Queries on the current level and schedule
@@ -52,13 +52,12 @@ const isDeadEnd = () => isBreakable() && breakingSchedules(schedule).length === 
 
 function readAddress() {
   const { number, moves, problem } = parseFragment(location.hash);
-  hint = number === levelNumber ? Math.min(hint, Hint.TEXT) : Hint.NONE;
   levelNumber = number;
   level = levels[number - 1];
   allSchedules = Object.keys(level.states).filter(moves => level.states[moves].final);
   schedule = moves;
   addressProblem = problem;
-  hintAtDeadEnd();
+  hint = Hint.NONE;
 }
 
 // Handles a link, an edited address, and the browser's Back and Forward buttons.
@@ -93,12 +92,6 @@ function play(move) {
 function replay(moves) {
   goTo(moves);
   $("runs").focus({ preventScroll: true });
-}
-
-// Turns hints on when a client has finished and the level can no longer be won.
-function hintAtDeadEnd() {
-  const clientFinished = /[AB]$/.test(schedule) && !stateAfter(lastMover());
-  if (clientFinished && isDeadEnd()) hint = Hint.TEXT;
 }
 
 // Returns to the latest state from which the lock can still be broken.
@@ -202,10 +195,12 @@ function drawMoves() {
 // the lock from here, if there is one.
 function drawTools(solution) {
   const playing = !currentState().final && !isProven(levelNumber);
-  const hinting = playing && hint !== Hint.NONE;
+  // A dead end is announced once a client has no move left. That gives no solution away.
+  const stuck = isDeadEnd() && !(stateAfter("A") && stateAfter("B"));
+  const hinting = playing && (hint !== Hint.NONE || stuck);
   setEnabled($("undo"), schedule);
   setEnabled($("again"), schedule);
-  setEnabled($("hint"), hint === Hint.NONE || (solution && hint === Hint.TEXT));
+  setEnabled($("hint"), !hinting || (solution && hint === Hint.TEXT));
   $("hint").textContent = hinting && solution ? "Show me" : "Hint";
   $("hint").hidden = !playing;
   $("all").textContent = `Check all ${allSchedules.length} schedules`;

@@ -15,15 +15,12 @@ var walkScript string
 
 func (p *player) testEveryState() {
 	for i, l := range p.levels {
-		for _, withHints := range []bool{true, false} {
-			p.subtest(fmt.Sprintf("every state of level %d, hints %t", i+1, withHints),
-				func(t *testing.T) {
-					p.visit(fmt.Sprintf("#%d", i+1))
-					var reached []string
-					p.eval(&reached, "eval(%s)(%s, %s)", walkScript, i+1, withHints)
-					slices.Sort(reached)
-					require.Equal(t, slices.Sorted(maps.Keys(l.States)), reached)
-				})
-		}
+		p.subtest(fmt.Sprintf("every state of level %d", i+1), func(t *testing.T) {
+			p.visit(fmt.Sprintf("#%d", i+1))
+			var reached []string
+			p.eval(&reached, "eval(%s)(%s)", walkScript, i+1)
+			slices.Sort(reached)
+			require.Equal(t, slices.Sorted(maps.Keys(l.States)), reached)
+		})
 	}
 }

@@ -1,6 +1,6 @@
 // Reaches every state of the open level by its buttons, and undoes each move. It returns the
 // schedules that it reached, and throws at the first state that the page does not show correctly.
-(number, withHints) => {
+number => {
   const { states, rows } = levels[number - 1];
   const breaking = Object.keys(states).filter(moves => states[moves].violation);
   const find = selector => document.querySelector(selector);
@@ -59,14 +59,17 @@
   }
 
   function checkHint() {
-    const tip = find("#tip").textContent;
     const wins = breaking.filter(moves => moves.startsWith(at));
-    if (states[at].final) return expect("hint", tip, "");
-    if (!withHints && !tip) return;
+    const unasked = find("#tip").textContent;
+    const isDeadEnd = !states[at].final && breaking.length > 0 && wins.length === 0;
+    if (!isDeadEnd) expect("hint before a request", unasked, "");
+    if (states[at].final) return;
+    if (!unasked) press("#hint");
+    const tip = find("#tip").textContent;
     if (breaking.length === 0) {
       return expect("hint", tip, "It may be impossible. Check all schedules.");
     }
-    if (wins.length === 0) {
+    if (isDeadEnd) {
       return expect(`dead end in "${tip}"`, tip.endsWith("You cannot break it from here."), true);
     }
     const shortest = Math.min(...wins.map(moves => moves.length));
@@ -86,7 +89,6 @@
   }
 
   function step(selector, target) {
-    if (!withHints) hint = Hint.NONE; // a dead end turns hints on for the rest of the level
     at = target;
     press(selector);
     check();
@@ -102,7 +104,6 @@
     }
   }
 
-  if (withHints) press("#hint");
   check();
   visit("");
   return reached;
