@@ -221,6 +221,11 @@ func (b *browser) waitFor(condition string, args ...any) {
 	b.t.Fatalf("timed out waiting for "+condition, args...)
 }
 
+// waitForPaint waits until the page has handled a scroll or a resize.
+func (b *browser) waitForPaint() {
+	b.run("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))")
+}
+
 // text returns an element's text, or "" if it is missing or hidden.
 func (b *browser) text(selector string) string {
 	b.t.Helper()

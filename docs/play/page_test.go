@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/tools/game"
@@ -244,6 +245,15 @@ func (p *player) testPlay() {
 }
 
 func (p *player) testSmallScreens() {
+	for _, size := range [][2]int{{390, 720}, {720, 390}} {
+		for _, tc := range []struct{ level, moves, wanted string }{
+			{"#2", "AAtB", "#moves, #rows tr:nth-last-child(4), #rows tr:last-child"},
+			{"#5", "AatBAB", "#verdict h3, #rows .violation"},
+		} {
+			p.testRoutes(size[0], size[1], tc.level, tc.moves, tc.wanted)
+		}
+	}
+
 	p.subtest("the next level opens at its name and goal", func(t *testing.T) {
 		p.resize(390, 720)
 		p.enableAnimations()
@@ -290,6 +300,37 @@ func (p *player) testSmallScreens() {
 	})
 }
 
+// testRoutes reaches a schedule in every way, and expects the wanted elements on the screen.
+func (p *player) testRoutes(width, height int, level, moves, wanted string) {
+	fragment := level + "/" + moves
+	p.subtest(fmt.Sprintf("every route to %s, %d wide", fragment, width), func(t *testing.T) {
+		check := func(route string) {
+			p.waitFor("location.hash === %s", fragment)
+			p.waitForPaint()
+			for _, selector := range strings.Split(wanted, ", ") {
+				assert.True(t, p.isOnScreen(selector), "%s after %s", selector, route)
+			}
+			p.run("$('timeline-frame').scrollTo(0, 0); scrollTo(0, 9999)") // the player looks away
+		}
+		p.resize(width, height)
+		p.visit(level)
+		for _, move := range moves {
+			p.run("document.querySelector(%s).click()", moveButton(move)) // p.play would scroll
+		}
+		check("the moves")
+		p.run("location.hash = '#1'; history.back()")
+		check("Back")
+		p.reload()
+		check("a reload")
+		p.visit(fragment)
+		check("a direct link")
+		p.resize(height, width)
+		check("a rotation")
+		p.resize(width, height)
+		check("a rotation back")
+	})
+}
+
 func (p *player) testFirstVisit() {
 	p.subtest("the first screen explains its terms and its unavailable moves", func(t *testing.T) {
 		p.setScreen(phoneWidth, "light")
@@ -298,6 +339,7 @@ func (p *player) testFirstVisit() {
 		require.Contains(t, p.text("header"), "choose what happens next")
 		require.Contains(t, p.text("#intro"), "a third client, C")
 		require.Contains(t, p.text(moveButton('a')), "it has not started yet")
+		require.True(t, p.isOnScreen("header"))
 		require.True(t, p.isOnScreen("#moves"))
 	})
 }

@@ -9,9 +9,12 @@ const SYMBOL_LABELS = { "": "in the critical section", "‖": "paused", "†": "
 // How much help is shown: none, the level's hint, or also the next move.
 const Hint = { NONE: 0, TEXT: 1, MOVE: 2 };
 
-// The least height of the timeline's frame in pixels: after a move, and when a level or a hint opens.
-const MIN_FRAME_HEIGHT = 96;
-const ROOMY_FRAME_HEIGHT = 240;
+// Heights of the timeline's frame, in pixels. A level opens with more room than a move needs, so
+// that the page does not scroll under the player's finger.
+const OPENING_FRAME_HEIGHT = 240;
+const PLAYING_FRAME_HEIGHT = 160;
+const MIN_FRAME_HEIGHT = 96; // even if the screen has no room for it
+const SCREEN_MARGIN = 8;
 // The animation of checkAll.
 const REVEAL_STEPS = 40;
 const REVEAL_STEP_MS = 40;
@@ -60,13 +63,11 @@ function readAddress() {
   hint = Hint.NONE;
 }
 
-// Handles a link, an edited address, and the browser's Back and Forward buttons.
+// Handles the first load, a reload, a link, an edited address, and Back and Forward.
 function followAddress() {
   readAddress();
   draw();
-  $("goal").focus({ preventScroll: true });
-  revealTimeline($("level"), ROOMY_FRAME_HEIGHT);
-  if (addressProblem) $("notice").scrollIntoView();
+  resetView();
 }
 
 // Moves to a schedule of this level. The browser's Back button returns to the previous one.
@@ -75,9 +76,6 @@ function goTo(target) {
   history.pushState(null, "", fragmentFor(levelNumber, target));
   readAddress();
   draw(previousRows);
-  const height = $("timeline-frame").offsetHeight;
-  if (currentState().final) revealTimeline($("verdict"), height);
-  else revealTimeline($("moves"), Math.min(height, MIN_FRAME_HEIGHT));
 }
 
 // Makes a move. Only a schedule that the player completes in this way counts as played.
@@ -102,27 +100,55 @@ function rewind() {
   $("moves").focus({ preventScroll: true }); // not a button, which a second Enter would press
 }
 
-// Shows the controls, and the timeline's last row or its violation. The timeline scrolls inside its
-// frame, so that the buttons stay in place. The page scrolls only to make room for a frame of the
-// given height, and always keeps topmost on the screen.
-function revealTimeline(topmost, height) {
-  const margin = 8;
-  const frame = $("timeline-frame");
-  const box = node => node.getBoundingClientRect();
-  const bottom = Math.max(box(frame).top + height, box($("controls")).bottom);
-  const missing = Math.max(0, bottom + margin - innerHeight);
-  scrollBy(0, Math.min(missing, box(topmost).top - margin));
+// Scrolling
 
-  const available = innerHeight - margin - Math.max(box(frame).top, margin);
+// Returns the element that must not scroll off the top of the screen.
+function topmost() {
+  if (hint !== Hint.NONE) return $("moves");
+  if (addressProblem) return $("notice");
+  if (currentState().final) return $("verdict");
+  if (schedule) return $("moves");
+  return location.hash ? $("level") : document.body; // a first visit starts at the introduction
+}
+
+// Scrolls the page just enough to show the controls and a frame of the given height, but never past
+// the element limit.
+function makeRoom(height, limit) {
+  const bottom = Math.max(rect($("timeline-frame")).top + height, rect($("controls")).bottom);
+  const missing = Math.max(0, bottom + SCREEN_MARGIN - innerHeight);
+  scrollBy(0, Math.min(missing, rect(limit).top - SCREEN_MARGIN));
+}
+
+// Shows the controls, the timeline's violation or else its last row, and the marked code. The
+// timeline scrolls inside its frame, so that the buttons stay in place.
+function updateView() {
+  const frame = $("timeline-frame");
+  frame.style.maxHeight = "";
+  const height = frame.offsetHeight;
+  makeRoom(currentState().final ? height : Math.min(height, PLAYING_FRAME_HEIGHT), topmost());
+  const available = innerHeight - SCREEN_MARGIN - Math.max(rect(frame).top, SCREEN_MARGIN);
   frame.style.maxHeight = Math.max(available, MIN_FRAME_HEIGHT) + "px";
   const violation = frame.querySelector(".violation");
   const headerHeight = frame.querySelector("thead").offsetHeight;
   frame.scrollTop = violation ? violation.offsetTop - headerHeight : frame.scrollHeight;
+
+  const code = $("code");
+  const byPriority = [".violation", ".rejected", ".pending", ".last", ".A, .B", "div"];
+  const line = byPriority.map(selector => code.querySelector(selector)).find(Boolean);
+  code.scrollTop = line.offsetTop - code.offsetTop - code.clientHeight / 5;
+}
+
+// Forgets where the page was scrolled to, as if the player had opened the level and made the moves.
+function resetView() {
+  scrollTo(0, 0);
+  makeRoom(OPENING_FRAME_HEIGHT, $("level"));
+  updateView();
 }
 
 // DOM helpers
 
 const $ = id => document.getElementById(id);
+const rect = node => node.getBoundingClientRect();
 
 function element(tag, className, ...children) {
   const node = document.createElement(tag);
@@ -154,6 +180,7 @@ function draw(previousRows = currentState().rows) {
   drawTimeline(previousRows);
   drawCode();
   drawSchedules();
+  updateView();
 }
 
 function drawLevels() {
@@ -195,7 +222,7 @@ function drawMoves() {
 // the lock from here, if there is one.
 function drawTools(solution) {
   const playing = !currentState().final && !isProven(levelNumber);
-  // A dead end is announced once a client has no move left. That gives no solution away.
+  // A dead end is announced once a client cannot move. That gives no solution away.
   const stuck = isDeadEnd() && !(stateAfter("A") && stateAfter("B"));
   const hinting = playing && (hint !== Hint.NONE || stuck);
   setEnabled($("undo"), schedule);
@@ -349,7 +376,6 @@ function drawTimeline(previousRows) {
   );
   if (pending.some(Boolean)) rows.push(timelineRow(["", ...pending, "", ""], "pending"));
   $("rows").replaceChildren(...rows);
-  $("timeline-frame").style.maxHeight = "";
   $("timeline").classList.toggle("has-c", cellsOf("C").some(Boolean));
   $("announcement").textContent = state.rows.filter(isNew).map(spokenRow).join(". ");
 }
@@ -384,11 +410,7 @@ function drawCode() {
   $("source").textContent = level.folder;
   linkToCourse($("source"), level.folder);
   $("code-key").textContent = codeKey();
-  const code = $("code");
-  code.replaceChildren(...level.code.map(codeLine));
-  const byPriority = [".violation", ".rejected", ".pending", ".last", ".A, .B", "div"];
-  const target = byPriority.map(selector => code.querySelector(selector)).find(Boolean);
-  code.scrollTop = target.offsetTop - code.offsetTop - code.clientHeight / 5;
+  $("code").replaceChildren(...level.code.map(codeLine));
 }
 
 function scheduleMarker(moves, revealed) {
@@ -482,8 +504,7 @@ $("again").onclick = () => {
 $("hint").onclick = event => {
   if (event.detail > 1) return; // a double click on "Hint" is not meant for "Show me"
   hint = Math.min(hint + 1, Hint.MOVE);
-  drawMoves();
-  revealTimeline($("moves"), ROOMY_FRAME_HEIGHT);
+  draw();
 };
 $("all").onclick = checkAll;
 $("back").onclick = rewind;
@@ -498,15 +519,20 @@ $("runs").onkeydown = event => {
   if (target) replay(target);
 };
 addEventListener("click", ignoreStrayClick, { capture: true });
-addEventListener("popstate", followAddress);
+addEventListener("popstate", () => {
+  followAddress();
+  $("goal").focus({ preventScroll: true });
+});
+// Not "resize", which a phone also fires when its toolbar hides while the player scrolls.
+matchMedia("(orientation: portrait)").addEventListener("change", resetView);
 // Another tab has saved progress.
 addEventListener("storage", () => {
   loadProgress();
   draw();
 });
 
+history.scrollRestoration = "manual"; // or the browser would undo resetView
 linkToCourse($("course"), "README.md");
 $("game").hidden = false;
 loadProgress();
-readAddress();
-draw();
+followAddress();
