@@ -25,9 +25,7 @@ const writeSQL = `-- Write amount $3, unless a higher fence has claimed the row.
 UPDATE stock SET amount = $3
  WHERE item = $1 AND fence = $2`
 
-// ErrRejected means that a statement matched no row. A rejected write may still have been stored:
-// if its reply is lost, database/sql can resend it after a later holder has claimed the row. So
-// start over only if the work is idempotent.
+// ErrRejected means that a later holder has claimed the row, or that the item does not exist.
 var ErrRejected = errors.New("stale or unclaimed fencing token, or no such item")
 
 // Claim returns the amount in stock, and makes the row reject all lower fences from now on.
@@ -46,13 +44,19 @@ func Claim(ctx context.Context, db *sql.DB, item string, fence int64) (int64, er
 	return amount, nil
 }
 
-// Write stores a new amount if fence is the last one that has claimed the row. Write only once for
-// each fence, because a delayed duplicate of one write could undo the next.
+// Write stores a new amount if fence is the last one that has claimed the row. After an error other
+// than ErrRejected, the amount may be stored, even later, so do not write with that fence again.
 func Write(ctx context.Context, db *sql.DB, item string, fence, amount int64) error {
 	if fence < 1 {
 		return fmt.Errorf("write %q: fencing token %d is not positive", item, fence)
 	}
-	result, err := db.ExecContext(ctx, writeSQL, item, fence, amount)
+	// A DB can resend a statement, whose original could then undo the next write. A Conn cannot.
+	conn, err := db.Conn(ctx)
+	if err != nil {
+		return fmt.Errorf("write %q: %w", item, err)
+	}
+	defer conn.Close()
+	result, err := conn.ExecContext(ctx, writeSQL, item, fence, amount)
 	if err != nil {
 		return fmt.Errorf("write %q: %w", item, err)
 	}

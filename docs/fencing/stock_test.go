@@ -2,6 +2,7 @@ package fencing_test
 
 import (
 	"database/sql"
+	"database/sql/driver"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -60,18 +61,17 @@ func TestStaleWriteIsRejected(t *testing.T) {
 	})
 }
 
-// The limit: the reply to A's write is lost, and B claims the row before the write is resent. If A
-// started over, it would sell a second item.
-func TestRejectedWriteMayHaveBeenStored(t *testing.T) {
+// If Write resent its statement and succeeded, the original could arrive after the holder's next
+// write, and undo it.
+func TestWriteIsNotResent(t *testing.T) {
 	db := startDatabase(t)
 	item := addItem(t, db)
 	readByA := claim(t, db, item, tokenA)
-	clientA := pgtest.LoseReply(t, db, "UPDATE 1", func() { claim(t, db, item, tokenB) })
 
-	err := fencing.Write(t.Context(), clientA, item, tokenA, readByA-1)
+	err := fencing.Write(t.Context(), pgtest.LoseReply(t, db, "UPDATE 1"), item, tokenA, readByA-1)
 
-	assert.ErrorIs(t, err, fencing.ErrRejected)
-	assert.EqualValues(t, 99, amountOf(t, db, item))
+	assert.ErrorIs(t, err, driver.ErrBadConn)
+	assert.EqualValues(t, 99, amountOf(t, db, item), "the write is stored despite the error")
 }
 
 func TestClaimAndWrite(t *testing.T) {
