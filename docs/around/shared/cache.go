@@ -11,7 +11,8 @@ import (
 )
 
 // Cached returns the value of key. On a miss, one caller runs fill and caches the result for ttl.
-// An empty value counts as a miss, so fill should return a placeholder instead, such as "none".
+// If ttl is 0, the entry never expires, and if it is negative, nothing is stored. An empty value
+// counts as a miss, so fill should return a placeholder instead, such as "none".
 //
 // Code that changes what fill reads must call Invalidate. A stale value can still stay for ttl if
 // the network delays both a SET and its confirmation, or if a failover loses Invalidate's DEL.
@@ -51,6 +52,9 @@ return 1`
 func storeEntry(
 	ctx context.Context, rdb redis.UniversalClient, key, value string, ttl time.Duration,
 ) error {
+	if ttl < 0 {
+		return nil
+	}
 	firstTTL := unconfirmedTTL
 	if ttl > 0 {
 		firstTTL = min(ttl, unconfirmedTTL)

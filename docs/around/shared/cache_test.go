@@ -266,6 +266,18 @@ func TestCachedSetsTheTTL(t *testing.T) {
 	}
 }
 
+// A negative TTL, as from time.Until of a past time, means that the value has already expired.
+func TestCachedDoesNotStoreAnExpiredValue(t *testing.T) {
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		rdb := w.AddClient("A", node).Redis()
+		price, err := Cached(ctx, rdb, watchdog.New(rdb), priceKey, -time.Second, fill95)
+		require.NoError(t, err)
+		assert.Equal(t, "95", price)
+		assert.Empty(t, node.Value(priceKey))
+	})
+}
+
 // A slow confirmation still counts. One that is too slow costs another fill, but fails no call.
 func TestCachedWithASlowConfirmation(t *testing.T) {
 	for delay, want := range map[time.Duration]time.Duration{
