@@ -1,10 +1,8 @@
 package fencing_test
 
 import (
-	"bytes"
 	"context"
 	"database/sql"
-	"net"
 	"strings"
 	"sync"
 	"testing"
@@ -131,14 +129,13 @@ func isRowLocked(t *testing.T, db *sql.DB, item string) bool {
 // The returned function resumes it and waits for its result.
 func pauseSell(t *testing.T, db *sql.DB, item, text string) (resume func() error) {
 	paused, resumed := make(chan struct{}), make(chan struct{})
-	pause := sync.OnceFunc(func() {
+	clientA := pgtest.PauseBefore(t, db, text, func() {
 		close(paused)
 		select {
 		case <-resumed:
 		case <-t.Context().Done():
 		}
 	})
-	clientA := connectWith(t, db, pausingDialer{text, pause})
 
 	result := make(chan error, 1)
 	go func() { result <- fencing.Sell(context.Background(), clientA, item, item+" A", tokenA) }()
@@ -151,48 +148,4 @@ func pauseSell(t *testing.T, db *sql.DB, item, text string) (resume func() error
 		close(resumed)
 		return <-result
 	}
-}
-
-// connectWith returns another client of db's server.
-func connectWith(t *testing.T, db *sql.DB, dialer pq.Dialer) *sql.DB {
-	const identify = "SELECT current_setting('unix_socket_directories'), current_user"
-	var host, user string
-	require.NoError(t, db.QueryRow(identify).Scan(&host, &user))
-	dsn := "host=" + host + " user=" + user + " dbname=postgres sslmode=disable"
-	connector, err := pq.NewConnector(dsn)
-	require.NoError(t, err)
-	connector.Dialer(dialer)
-	client := sql.OpenDB(connector)
-	t.Cleanup(func() { _ = client.Close() })
-	return client
-}
-
-// pausingDialer's connections call pause before they send a message that contains text.
-type pausingDialer struct {
-	text  string
-	pause func()
-}
-
-func (d pausingDialer) Dial(network, addr string) (net.Conn, error) {
-	return d.DialTimeout(network, addr, 0)
-}
-
-func (d pausingDialer) DialTimeout(network, addr string, timeout time.Duration) (net.Conn, error) {
-	conn, err := net.DialTimeout(network, addr, timeout)
-	if err != nil {
-		return nil, err
-	}
-	return pausingConn{conn, d}, nil
-}
-
-type pausingConn struct {
-	net.Conn
-	dialer pausingDialer
-}
-
-func (c pausingConn) Write(message []byte) (int, error) {
-	if bytes.Contains(message, []byte(c.dialer.text)) {
-		c.dialer.pause()
-	}
-	return c.Conn.Write(message)
 }
