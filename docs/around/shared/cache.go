@@ -15,7 +15,8 @@ import (
 // counts as a miss, so fill should return a placeholder instead, such as "none".
 //
 // Code that changes what fill reads must call Invalidate. A stale value can still stay for ttl if
-// the network delays both a SET and its confirmation, or if a failover loses Invalidate's DEL.
+// the network delays both a SET and its confirmation, or if a crash or a failover of Redis loses
+// Invalidate's DEL. The confirmation contains the value, so a miss uploads it twice.
 //
 // The lock has the same name as the entry, so a locker on the same Redis needs a key prefix.
 // Without one, a miss returns an error, and a concurrent call can return the lock's token as the

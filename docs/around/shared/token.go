@@ -39,7 +39,9 @@ const refreshTimeout, storeTimeout = time.Minute, 30 * time.Second
 //
 // To log the user out or in, first delete or replace the refresh token, and then the access token.
 //
-// AccessToken needs Redis 6 or later, and permission for GET, SET, EVAL and TIME.
+// AccessToken needs a durable Redis: by default, a crash loses every login that was refreshed since
+// the last snapshot. It also needs Redis 6 or later, and permission for GET, SET, EVAL and TIME.
+// Some managed services forbid TIME in a script, and every refresh then fails.
 func AccessToken(
 	ctx context.Context, rdb redis.UniversalClient, locker *watchdog.Locker,
 	account string, refresh func(ctx context.Context, token string) (Tokens, error),
