@@ -14,21 +14,16 @@ const Schema = `CREATE TABLE stock (
   item   text PRIMARY KEY,
   amount bigint NOT NULL,
   fence  bigint NOT NULL DEFAULT 0
-)`
+);`
 
-const claimSQL = `-- Read item $1 and claim it with fence $2.
-UPDATE stock SET fence = $2
- WHERE item = $1 AND fence <= $2
-RETURNING amount`
-
-const writeSQL = `-- Write amount $3, unless a higher fence has claimed the row.
-UPDATE stock SET amount = $3
- WHERE item = $1 AND fence = $2`
-
-// ErrRejected means that a later holder has claimed the row, or that the item does not exist.
-var ErrRejected = errors.New("stale or unclaimed fencing token, or no such item")
+// OrdersSchema creates Sell's second table. It needs no fence, because the item's row guards it.
+const OrdersSchema = `CREATE TABLE orders (
+  id   text PRIMARY KEY,
+  item text NOT NULL
+);`
 
 // Claim returns the amount in stock, and makes the row reject all lower fences from now on.
+// Goroutines must not share a fence, because it does not order them.
 func Claim(ctx context.Context, db *sql.DB, item string, fence int64) (int64, error) {
 	if fence < 1 {
 		return 0, fmt.Errorf("claim %q: fencing token %d is not positive", item, fence)

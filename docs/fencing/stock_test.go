@@ -134,7 +134,7 @@ func TestClaimAndWrite(t *testing.T) {
 func startDatabase(t *testing.T) *sql.DB {
 	t.Helper()
 	db := pgtest.Start(t)
-	_, err := db.Exec(fencing.Schema + ";" + fencing.OrdersSchema)
+	_, err := db.Exec(fencing.Schema + fencing.OrdersSchema)
 	require.NoError(t, err)
 	return db
 }

@@ -26,6 +26,11 @@ func PauseBefore(t *testing.T, db *sql.DB, text string, pause func()) *sql.DB {
 	return connect(t, db, &faultyDialer{pausedRequest: text, pause: pause})
 }
 
+// PauseAfter is like PauseBefore, but pauses at the first reply that contains text.
+func PauseAfter(t *testing.T, db *sql.DB, text string, pause func()) *sql.DB {
+	return connect(t, db, &faultyDialer{pausedReply: text, pause: pause})
+}
+
 func connect(t *testing.T, db *sql.DB, dialer *faultyDialer) *sql.DB {
 	const identify = "SELECT current_setting('unix_socket_directories'), current_user"
 	var host, user string
@@ -45,9 +50,9 @@ func connect(t *testing.T, db *sql.DB, dialer *faultyDialer) *sql.DB {
 
 // faultyDialer injects one fault into its connections.
 type faultyDialer struct {
-	lostReply, pausedRequest string
-	pause                    func()
-	injected                 atomic.Bool
+	lostReply, pausedRequest, pausedReply string // the text that triggers each kind
+	pause                                 func()
+	injected                              atomic.Bool
 }
 
 // inject uses up the fault if message is the first that contains text, and reports whether it did.
@@ -82,6 +87,9 @@ func (c faultyConn) Write(b []byte) (int, error) {
 
 func (c faultyConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
+	if c.dialer.inject(b[:n], c.dialer.pausedReply) {
+		c.dialer.pause()
+	}
 	if c.dialer.inject(b[:n], c.dialer.lostReply) {
 		_ = c.Close()
 		return 0, io.EOF
