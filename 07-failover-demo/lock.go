@@ -90,11 +90,11 @@ func quorum(nodes []redis.UniversalClient) int {
 }
 
 // acquireScript is an idempotent SET NX PX that also counts the node's acquisitions. The counter
-// must never restart, so it has no TTL, and Redis must persist it.
+// has no TTL, and Redis must persist it. "or 1" is for a counter that has just been deleted.
 const acquireScript = `-- acquire: the counter, or 0 if busy
 local key, counter, token, ttl = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
 if redis.call('SET', key, token, 'NX', 'PX', ttl) then return redis.call('INCR', counter) end
-if redis.call('GET', key) == token then return tonumber(redis.call('GET', counter)) end
+if redis.call('GET', key) == token then return tonumber(redis.call('GET', counter) or 1) end
 return 0`
 
 // settleScript raises the node's counter to the fence. The next holder's majority includes a node
@@ -103,7 +103,7 @@ return 0`
 const settleScript = `-- settle: 1 stored, 0 refused
 local key, counter, token, fence = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
 if redis.call('GET', key) ~= token then return 0 end
-if tonumber(redis.call('GET', counter)) > tonumber(fence) then return 0 end
+if tonumber(redis.call('GET', counter) or 0) > tonumber(fence) then return 0 end
 redis.call('SET', counter, fence)
 return 1`
 

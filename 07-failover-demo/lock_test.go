@@ -522,6 +522,18 @@ func TestFenceIsTheHigherOfClockAndCounter(t *testing.T) {
 	})
 }
 
+// An operator deletes an old counter, just before go-redis resends the acquire.
+func TestResentAcquireSurvivesADeletedCounter(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		intercept(t, nodes[0], "-- acquire", func(send func() error) error {
+			assert.NoError(t, send())
+			assert.True(t, servers[0].Del(counterKey))
+			return send()
+		})
+		assert.EqualValues(t, 1, acquireFence(t, nodes[:1], "A"))
+	})
+}
+
 // A node that has lost the key could otherwise accept one fencing token from two clients.
 func TestSettleNeedsTheKey(t *testing.T) {
 	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {

@@ -56,12 +56,9 @@ func TestDeletionDuringAnAcquireRepeatsNoFence(t *testing.T) {
 		f.AdvanceTo(2 * day)
 		deleteOnce := sync.OnceFunc(func() { assert.True(f, f.deleteOld()) })
 		f.rdb.AddHook(sim.OnRequest(resp.Named("settle"), deleteOnce))
-		fence, err := f.acquire()
-		assert.Equal(f, f.chapter.IsSmall, err != nil, "%v", err)
-		if err == nil {
-			assert.Greater(f, fence, before)
-		}
-		assert.Greater(f, f.mustAcquire(), max(before, fence))
+		fence := f.mustAcquire()
+		assert.Greater(f, fence, before)
+		assert.Greater(f, f.mustAcquire(), fence)
 	})
 }
 
@@ -109,20 +106,13 @@ func forBothLocks(t *testing.T, scenario func(*counterFixture)) {
 	}
 }
 
-// acquire acquires and releases the lock.
-func (f *counterFixture) acquire() (fence int64, err error) {
+// mustAcquire acquires and releases the lock, and returns the fence.
+func (f *counterFixture) mustAcquire() int64 {
 	ctx := context.Background()
 	lock, err := f.chapter.New(locks.Options{}, f.rdb).TryLock(ctx, "order:1", 30*time.Second)
-	if err != nil {
-		return 0, err
-	}
-	return locks.FenceOf(lock), lock.Unlock(ctx)
-}
-
-func (f *counterFixture) mustAcquire() int64 {
-	fence, err := f.acquire()
 	require.NoError(f, err)
-	return fence
+	require.NoError(f, lock.Unlock(ctx))
+	return locks.FenceOf(lock)
 }
 
 func (f *counterFixture) deleteOld() bool {

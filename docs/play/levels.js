@@ -1194,7 +1194,7 @@ const levels = [
    "-- acquire: the counter, or 0 if busy",
    "local key, counter, token, ttl = KEYS[1], KEYS[2], ARGV[1], ARGV[2]",
    "if redis.call('SET', key, token, 'NX', 'PX', ttl) then return redis.call('INCR', counter) end",
-   "if redis.call('GET', key) == token then return tonumber(redis.call('GET', counter)) end",
+   "if redis.call('GET', key) == token then return tonumber(redis.call('GET', counter) or 1) end",
    "return 0",
    "",
    "-- release: 1 released, 0 not held",

@@ -47,14 +47,14 @@ if redis.call('SET', key, token, 'NX', 'PX', ttl) then
   redis.call('EXPIRE', counter, 24 * 60 * 60) -- Clean up unused counters.
   return fence
 end
-if redis.call('GET', key) == token then return tonumber(redis.call('GET', counter)) end
+if redis.call('GET', key) == token then return tonumber(redis.call('GET', counter) or 1) end
 return 0`
 
 // fenceScriptFixed is chapter 07's acquire script, which keeps the counter forever.
 const fenceScriptFixed = `-- acquire: the counter, or 0 if busy
 local key, counter, token, ttl = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
 if redis.call('SET', key, token, 'NX', 'PX', ttl) then return redis.call('INCR', counter) end
-if redis.call('GET', key) == token then return tonumber(redis.call('GET', counter)) end
+if redis.call('GET', key) == token then return tonumber(redis.call('GET', counter) or 1) end
 return 0`
 
 // acquireFenced runs one of the two scripts, and returns the fencing token.

@@ -936,7 +936,7 @@ var mistakes = map[string][]mistake{
 		{"retry runs EXPIRE", "the right TTL", onRetry("'EXPIRE', key, ttl")},
 		{"retry runs SET without PX", "the right TTL", onRetry("'SET', key, token")},
 		{"resent acquire returns 1", "A resent Acquire also gets a higher fence", []edit{
-			{"acquireScript", "tonumber(redis.call('GET', counter))", "1"},
+			{"acquireScript", "tonumber(redis.call('GET', counter) or 1)", "1"},
 		}},
 		{"fence 0 accepted", "Write rejects a fence of 0", []edit{
 			{"writeScript", "or 1", "or 0"},
