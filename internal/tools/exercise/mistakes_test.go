@@ -655,6 +655,9 @@ var mistakes = map[string][]mistake{
 		{"half is enough", "Half of the nodes are not a majority", []edit{
 			{"quorum", "len(nodes)/2 + 1", "(len(nodes) + 1) / 2"},
 		}},
+		{"one of two is enough", "Half of the nodes are not a majority", []edit{
+			{"quorum", "return", "if len(nodes) == 2 { return 1 }; return"},
+		}},
 		{"errors count as votes", "Nodes that are down count against the quorum", []edit{
 			{"broadcast", "errs = append(errs, r.err)", "votes = append(votes, 1)"},
 			{"broadcast", "errs = append(errs, ctx.Err())", "votes = append(votes, 1)"},

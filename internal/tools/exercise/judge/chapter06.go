@@ -133,13 +133,24 @@ func (l lock) acquiresOnMajority(tr *trial) {
 
 func (l lock) failsOnHalf(tr *trial) {
 	tr.suspect("The quorum is less than len(nodes)/2 + 1, or a reply of 0 counts as a vote.")
-	tr.useNodes(4)
+	nodes := tr.useNodes(4)
 	tr.occupy(2)
 	c := l.acquire(tr, tr.a.newHold()).within(callTimeout)
 	if c.err != nil {
 		tr.suspect("A refusal is a reply and not a failure, and a busy lock is not an error.")
 	}
 	c.expect(false, "B has two of the four nodes")
+
+	// Start again with free nodes, so that a wrong rollback is not blamed on the quorum.
+	tr.sleep(time.Second)
+	for _, node := range nodes {
+		node.Delete(key)
+	}
+	tr.occupy(1)
+	tr.suspect("The quorum of two nodes is one. It must be len(nodes)/2 + 1 for any number.")
+	tr.a.note("uses only nodes 1 and 2")
+	tr.a.nodes = tr.a.nodes[:2]
+	l.acquire(tr, tr.a.newHold()).within(callTimeout).expect(false, "B has one of the two nodes")
 }
 
 func (l lock) failsOnMinority(tr *trial) {
