@@ -12,7 +12,6 @@ import (
 	"errors"
 	"fmt"
 	mathrand "math/rand/v2"
-	"os"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -55,8 +54,7 @@ func Release(ctx context.Context, rdb redis.UniversalClient,
 	return deleted == 1, err
 }
 
-// releaseTimeout replaces the caller's deadline, and fits go-redis's four attempts of 5 s each.
-// No attempt starts after it, but one in progress can run until the client's ReadTimeout.
+// releaseTimeout limits the release, which ignores the caller's deadline.
 const releaseTimeout = 20 * time.Second
 
 // Do waits for the named lock until ctx is done, runs work and releases the lock. It returns
@@ -91,37 +89,17 @@ const minDelay, maxDelay = 10 * time.Millisecond, 500 * time.Millisecond
 // retry calls attempt while the lock is busy, until ctx is done or Redis fails. The delay has
 // jitter, so that waiters do not all retry together.
 func retry(ctx context.Context, attempt func() (acquired bool, err error)) error {
-	wasBusy := false
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		acquired, err := attempt()
-		// If the end of the wait cuts a retry short, the previous attempt's result stands.
-		if ctxErr := interruption(ctx, err); wasBusy && ctxErr != nil {
-			return fmt.Errorf("%w: %w", ErrBusy, ctxErr)
-		}
 		if acquired || err != nil {
 			return err
 		}
-		wasBusy = true
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %w", ErrBusy, ctx.Err())
 		case <-time.After(delay/2 + mathrand.N(delay/2)):
 		}
 	}
-}
-
-// interruption returns the context's error if that explains err, and otherwise nil.
-func interruption(ctx context.Context, err error) error {
-	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-		return ctx.Err()
-	}
-	// A connection can notice the deadline before ctx does. A timeout at another time is an outage.
-	timedOut := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
-	deadline, _ := ctx.Deadline() // If there is none, this is the zero time, which is long past.
-	if late := time.Since(deadline); timedOut && late >= 0 && late < time.Second {
-		return context.DeadlineExceeded
-	}
-	return nil
 }
 
 // checkTTL rejects a TTL that is too short to work, such as 30 where 30*time.Second was meant.

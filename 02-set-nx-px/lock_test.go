@@ -97,37 +97,6 @@ func TestDoStopsWaitingAtContextDeadline(t *testing.T) {
 	})
 }
 
-// Redis replied "busy", and nothing has failed since: the wait merely ended during a retry.
-func TestDeadlineDuringARetryIsABusyLock(t *testing.T) {
-	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
-		require.NoError(t, server.Set(key, "A"))
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		failRetry(t, rdb, func() error {
-			<-ctx.Done()
-			return ctx.Err()
-		})
-		err := setnxpx.Do(ctx, rdb, name, ttl, mustNotRun(t))
-		assert.ErrorIs(t, err, setnxpx.ErrBusy)
-		assert.ErrorIs(t, err, context.DeadlineExceeded)
-	})
-}
-
-func TestOutageDuringARetryIsNotABusyLock(t *testing.T) {
-	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
-		require.NoError(t, server.Set(key, "A"))
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		failRetry(t, rdb, func() error {
-			<-ctx.Done()
-			return io.EOF
-		})
-		err := setnxpx.Do(ctx, rdb, name, ttl, mustNotRun(t))
-		assert.ErrorIs(t, err, io.EOF)
-		assert.NotErrorIs(t, err, setnxpx.ErrBusy)
-	})
-}
-
 func TestDoReportsAnOutage(t *testing.T) {
 	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
 		server.SetError("ERR out of order")
@@ -235,17 +204,6 @@ func mustNotRun(t *testing.T) func(context.Context) error {
 		t.Error("the work ran")
 		return nil
 	}
-}
-
-// failRetry lets the first command on the lock through, and runs fail in place of the next.
-func failRetry(t *testing.T, rdb redis.UniversalClient, fail func() error) {
-	var sent atomic.Bool
-	intercept(t, rdb, key, func(send func() error) error {
-		if sent.Swap(true) {
-			return fail()
-		}
-		return send()
-	})
 }
 
 // intercept runs fn in place of each of the client's commands that contain text. fn calls send to

@@ -7,7 +7,7 @@
 // Call [TryLock] or [WaitForLock] with a lock's name and then [Lease.Run], or call [Do], which
 // waits and runs. Their errors are [ErrBusy] and [ErrLost]. The algorithm is in [Acquire],
 // [Release], [Renew] and [Watch], which take the Redis key. Acquire returns a [Grant]. The storage
-// is [Read] and [Write].
+// is [Read] and [Write]. The fence is issued by the declarations from acquireScript to Acquire.
 package failover
 
 import (
@@ -258,7 +258,7 @@ func WaitForLock(ctx context.Context, nodes []redis.UniversalClient, name string
 	wasBusy := false
 	for delay := minDelay; ; delay = min(2*delay, maxDelay) {
 		lease, err := TryLock(ctx, nodes, name, ttl)
-		// If the end of the wait cuts a retry short, the previous attempt's result stands.
+		// If ctx has interrupted this attempt, report what the previous one found: a busy lock.
 		if ctxErr := interruption(ctx, err); wasBusy && ctxErr != nil {
 			return nil, fmt.Errorf("%w: %w", ErrBusy, ctxErr)
 		}

@@ -15,7 +15,7 @@ import (
 // the chapter that it builds on.
 var rewritten = map[string]string{
 	"02": "Acquire Release Do",
-	"03": "Acquire Release Do",
+	"03": "Acquire Release releaseTimeout Do retry",
 	"04": "Acquire Do",
 	"05": "acquireScript renewScript Acquire Release Renew TryLock Lease Lease.Context Lease.Run",
 	"06": "ErrBusy Acquire Release Renew Watch TryLock WaitForLock Do Lease Lease.Unlock",

@@ -26,7 +26,7 @@ func (f *fixture) lateTimeout(d time.Duration) context.Context {
 	return lateContext{f.timeout(d + 2*ms), time.Now().Add(d)}
 }
 
-// Chapters 06 and 07 do not pass the caller's deadline to go-redis.
+// Chapters 01 and 02 ignore this rare case. 06 and 07 do not pass the deadline to go-redis.
 func TestDeadlineDuringARetryIsBusy(t *testing.T) {
 	assertBusy := func(f *fixture) {
 		err := f.Do(f.lateTimeout(time.Second), name, ttl, f.mustNotRun)
@@ -34,7 +34,7 @@ func TestDeadlineDuringARetryIsBusy(t *testing.T) {
 		assert.ErrorIs(f, err, context.DeadlineExceeded)
 	}
 	t.Run("reading", func(t *testing.T) {
-		forEach(t, chapters(1, 5), func(f *fixture) {
+		forEach(t, chapters(3, 5), func(f *fixture) {
 			f.lockAsRival()
 			time.AfterFunc(ms, func() { f.silence(resp.Acquires, 1) })
 			assertBusy(f)
@@ -42,7 +42,7 @@ func TestDeadlineDuringARetryIsBusy(t *testing.T) {
 	})
 	// go-redis reports this timeout without the context's error.
 	t.Run("writing", func(t *testing.T) {
-		forEach(t, chapters(1, 5), func(f *fixture) {
+		forEach(t, chapters(3, 5), func(f *fixture) {
 			f.lockAsRival()
 			f.failRetryAt(time.Second, &net.OpError{Op: "write", Err: os.ErrDeadlineExceeded})
 			assertBusy(f)
