@@ -1,11 +1,9 @@
 package main
 
 import (
-	"archive/zip"
 	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 )
@@ -33,16 +31,6 @@ func checkHistory(root string) error {
 		}
 	}
 	return nil
-}
-
-// archive returns the files of a commit: all of them, or those that match the git pathspecs.
-func archive(root, commit string, pathspecs ...string) (fs.FS, error) {
-	args := []string{"-c", "core.autocrlf=false", "archive", "--format=zip", "-0", commit}
-	data, err := output(root, "git", append(args, pathspecs...)...)
-	if err != nil {
-		return nil, err
-	}
-	return zip.NewReader(bytes.NewReader(data), int64(len(data)))
 }
 
 // output runs a command in dir and returns its standard output.

@@ -34,7 +34,7 @@ var publicPackages = []string{
 func TestNamesOnReleasedPagesCompile(t *testing.T) {
 	root := rootWithHistory(t)
 	current := currentPackages(t, root)
-	tree, err := archive(root, releases[len(releases)-1])
+	tree, err := (&repo.Repo{Root: root}).Archive(releases[len(releases)-1])
 	require.NoError(t, err)
 	shown := wordsOnPages(t, tree)
 	for _, dir := range publicPackages {

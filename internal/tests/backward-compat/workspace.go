@@ -82,7 +82,8 @@ func writeReleases(root, dir, goLine string) error {
 // writeRelease writes a commit's code into dir. Its locks import its own core, not the current one.
 func writeRelease(root, dir, commit string) error {
 	// An old_names.go only forwards to another package, so it stores nothing.
-	tree, err := archive(root, commit, "*.go", ":!*_test.go", ":!*/old_names.go")
+	r := repo.Repo{Root: root}
+	tree, err := r.Archive(commit, "*.go", ":!*_test.go", ":!*/old_names.go")
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,38 @@
+package repo
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os/exec"
+	"strings"
+)
+
+// Git returns the output of a git command, or "" if it fails, as in a ZIP download.
+func (r *Repo) Git(args ...string) string {
+	output, _ := r.git(args...)
+	return strings.TrimSpace(string(output))
+}
+
+// Archive returns the files of a commit: all of them, or those that match the git pathspecs.
+func (r *Repo) Archive(commit string, pathspecs ...string) (fs.FS, error) {
+	args := []string{"-c", "core.autocrlf=false", "archive", "--format=zip", "-0", commit}
+	data, err := r.git(append(args, pathspecs...)...)
+	if err != nil {
+		return nil, err
+	}
+	return zip.NewReader(bytes.NewReader(data), int64(len(data)))
+}
+
+func (r *Repo) git(args ...string) ([]byte, error) {
+	// A ZIP download may lie inside another repository, which git must not find.
+	cmd := exec.Command("git", append([]string{"--git-dir=.git"}, args...)...)
+	cmd.Dir = r.Root
+	output, err := cmd.Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return nil, fmt.Errorf("git: %s", bytes.TrimSpace(exit.Stderr))
+	}
+	return output, err
+}
