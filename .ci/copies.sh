@@ -160,12 +160,12 @@ test_lifted_lock() (
 )
 
 test_update_keeps_keys() {
-  test_update_from 23bf499e options.go 'records no release'
-  test_update_from 46834770 internal/lockcore/options.go 'has release 1 '
+  test_update_from 46834770 1
+  test_update_from 25d8b508 2
 }
 
-# test_update_from COMMIT PREFIX_FILE PREVIEW lifts a lock from a release, and edits its prefix. The
-# updated service must exclude its old build, and its audit must find its lock.
+# test_update_from COMMIT RELEASE lifts a lock from a release, and edits its prefix. The updated
+# service must exclude its old build, and its audit must find its lock.
 test_update_from() (
   if ! git cat-file -e "$1"; then
     echo "skipped: $1 is not in the git history"
@@ -180,18 +180,19 @@ test_update_from() (
   cp internal/tools/copylock/testdata/service.go "$module"
   lift=(lift CH=04 DEST="$module/lock" PKG=lock WITH=monitor)
 
-  git archive --prefix="$1/" "$1" | tar -x -C "$scratch"
+  git clone -q --no-checkout . "$scratch/$1"
+  git -C "$scratch/$1" checkout -q "$1"
   make -C "$scratch/$1" "${lift[@]}"
-  sed -i '/[kK]eyPrefix: /s/"lock:"/"shop:"/' "$module/lock/$2"
+  sed -i '/KeyPrefix: /s/"lock:"/"shop:"/' "$module/lock/internal/lockcore/options.go"
   go mod tidy -C "$module"
   go build -C "$module" -o old
 
-  if make "${lift[@]}" 2>"$scratch/errors"; then
+  if make "${lift[@]}" KEY_PREFIX=shop: 2>"$scratch/errors"; then
     echo 'make lift updated a copy without FORCE=1'
     return 1
   fi
-  grep "$3" "$scratch/errors"
-  make "${lift[@]}" FORCE=1
+  grep "has release $2 " "$scratch/errors"
+  make "${lift[@]}" KEY_PREFIX=shop: FORCE=1
   go mod tidy -C "$module"
   make "${lift[@]}" | grep 'is up to date'
 

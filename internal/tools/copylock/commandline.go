@@ -23,6 +23,12 @@ func (o Options) commandLine(target string) string {
 	return line
 }
 
+// withSomePrefix returns the command with a KEY_PREFIX for the user to fill in.
+func (o Options) withSomePrefix(target string) string {
+	o.KeyPrefix = nil
+	return o.commandLine(target) + " KEY_PREFIX=<prefix>"
+}
+
 var (
 	plainWord = regexp.MustCompile(`^[\w./:@+-]*$`)
 	// unquotable matches what a Unix shell interprets even between double quotes.

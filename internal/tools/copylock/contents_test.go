@@ -101,7 +101,7 @@ func TestSizeIsThatOfARealCopy(t *testing.T) {
 			want.Lines += strings.Count(f.read(name), "\n")
 		}
 	}
-	got, err := LiftSize(f.repo, "04", "")
+	got, err := SizeOf(f.repo, "04-watchdog/production", "")
 	require.NoError(t, err)
 	assert.Equal(t, want.Files, got.Files)
 	assert.InEpsilon(t, want.Lines, got.Lines, 0.001)

@@ -1,33 +1,16 @@
 package copylock
 
 import (
-	"cmp"
 	"io"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
 )
-
-// copy copies a lock.go, by default chapter 04's, and returns what was printed.
-func (f *fixture) copy(opts Options) (string, error) {
-	opts.Lock = cmp.Or(opts.Lock, "04")
-	opts.Dest = f.dest
-	var out strings.Builder
-	err := Copy(f.repo, opts, &out)
-	return out.String(), err
-}
-
-func (f *fixture) mustCopy(opts Options) string {
-	f.t.Helper()
-	out, err := f.copy(opts)
-	require.NoError(f.t, err)
-	return out
-}
 
 func TestCopyHasTheLockItsTestsAndTheLicence(t *testing.T) {
 	for lock, want := range map[string][]string{
@@ -48,11 +31,13 @@ func TestCopyHasTheLockItsTestsAndTheLicence(t *testing.T) {
 // If this fails after a comment has been reworded, update courseRemarks.
 func TestCopyHasTheSameCodeAndDoesNotMentionTheCourse(t *testing.T) {
 	const course = `(?i)chapter|learner|lesson|exercise|production|redislock|lock 0\d|recipe`
+	comment := regexp.MustCompile(`//.*`)
+	code := func(text string) []string { return strings.Fields(comment.ReplaceAllString(text, "")) }
 	for _, ch := range repotest.Real(t).Chapters[2:] {
 		f := newRealFixture(t)
 		f.mustCopy(Options{Lock: ch.Number})
 		original := repotest.ReadFile(t, f.repo.Path(ch.Dir+"/lock.go"))
-		assert.Equal(t, tokens(original), tokens(f.read("lock.go")))
+		assert.Equal(t, code(original), code(f.read("lock.go")))
 
 		for name, text := range f.goFiles() {
 			for _, line := range gosource.Lines(text)[1:] { // The first line gives the origin.

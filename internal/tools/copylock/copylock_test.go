@@ -1,7 +1,6 @@
 package copylock
 
 import (
-	"cmp"
 	"io"
 	"os"
 	"path/filepath"
@@ -12,97 +11,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/tools/gosource"
-	"example.com/redislock/internal/tools/repo"
 	"example.com/redislock/internal/tools/repo/repotest"
 )
-
-// fixture is a repository with a chapter 03, and a module to copy it into.
-type fixture struct {
-	t    *testing.T
-	repo *repo.Repo
-	dest string
-}
-
-const miniatureOptions = `package three
-
-type Option int
-
-func defaultOptions() any { return options{keyPrefix: "lock:", retries: 1} }
-`
-
-func newFixture(t *testing.T) *fixture {
-	r := repotest.New(t, gosource.Files{
-		"LICENSE":          "MIT License\n",
-		"CHANGELOG.md":     miniatureChangelog,
-		"03-three/lock.go": "package three\n",
-		"03-three/production/lock.go": "// Package three is a lock.\npackage three\n\n" +
-			"func New(nodes []int) {}\n",
-		"03-three/production/options.go": miniatureOptions,
-		"03-three/production/lock_test.go": "package three_test\n\n" +
-			"import \"example.com/redislock/03-three/production\"\n",
-		"03-three/production/scenarios_test.go": "package three_test\n",
-
-		settingsFile: "package production\n\nfunc ConfigureRedlockNode() { opts.DialerRetries = 7 }\n",
-
-		monitorDir + "/hook_test.go": "package monitor\n",
-		monitorDir + "/audit/main.go": "package main\n\n" +
-			"import \"example.com/redislock/07-failover-demo/monitor\"\n",
-		monitorDir + "/alerts.yml": "url: https://example.com/redislock/docs/incidents.md\n",
-		monitorDir + "/README.md": "[a](../README.md) [b](alerts.yml) [c](hook_test.go) " +
-			"[d](../../docs/incidents.md#x)\n<!-- not run -->\ngo run ./" + monitorDir + "/audit\n",
-		"docs/incidents.md": "[a](../" + monitorDir + "/README.md#x) " +
-			"[b](#y) [c](https://redis.io)\n",
-		"docs/redis-setup.md": "[a](production.md#x) [b](choosing.md#y)\n",
-		"docs/production.md":  "[a](migrating.md)\n",
-		"docs/migrating.md":   "[a](redis-setup.md)\n",
-	})
-	module := repotest.Dir(t, gosource.Files{"go.mod": "module example.com/shop\n"})
-	return &fixture{t: t, repo: r, dest: filepath.Join(module, "internal", "lock")}
-}
-
-// newRealFixture has the real repository in place of the miniature.
-func newRealFixture(t *testing.T) *fixture {
-	f := newFixture(t)
-	f.repo = repotest.Real(t)
-	return f
-}
-
-// lift copies a production lock, by default chapter 03's, and returns what was printed.
-func (f *fixture) lift(opts Options) (string, error) {
-	opts.Lock = cmp.Or(opts.Lock, "03")
-	opts.Dest = f.dest
-	var out strings.Builder
-	err := Lift(f.repo, opts, &out)
-	return out.String(), err
-}
-
-func (f *fixture) mustLift(opts Options) string {
-	f.t.Helper()
-	out, err := f.lift(opts)
-	require.NoError(f.t, err)
-	return out
-}
-
-func (f *fixture) path(name string) string { return filepath.Join(f.dest, name) }
-
-func (f *fixture) read(name string) string { return repotest.ReadFile(f.t, f.path(name)) }
-
-func (f *fixture) write(name, text string) {
-	require.NoError(f.t, gosource.Files{name: text}.Write(f.dest))
-}
 
 func TestFirstCopy(t *testing.T) {
 	f := newFixture(t)
 	f.write("LICENSE", "the user's licence")
 	out := f.mustLift(Options{Package: "mine"})
 
-	assert.Equal(t, "// Copied from example.com/redislock. "+
-		"See redislock.sum and LICENSE.redislock.\n\n"+
-		"// Package mine is a lock.\npackage mine\n\nfunc New(nodes []int) {}\n", f.read("lock.go"))
+	assert.Contains(t, f.read("lock.go"), "// Copied from example.com/redislock. "+
+		"See redislock.sum and LICENSE.redislock.\n\n// Package mine is a lock.\npackage mine\n")
 	assert.Contains(t, f.read("lock_test.go"),
 		"package mine_test\n\nimport lock \"example.com/shop/internal/lock\"\n")
-	assert.Contains(t, f.read("smoke_test.go"), "New(nodes)")
-	assert.Contains(t, f.read("smoke_test.go"), "\topts.DialerRetries = 7\n")
 	assert.NoFileExists(t, f.path("scenarios_test.go"))
 	assert.Equal(t, "MIT License\n", f.read("LICENSE.redislock"))
 	assert.Equal(t, "the user's licence", f.read("LICENSE"))
@@ -203,5 +123,47 @@ func TestCopyInAnIgnoredDirectoryCanBeUpdated(t *testing.T) {
 	moved := f.path("../_lock")
 	require.NoError(t, os.Rename(f.dest, moved))
 	f.dest = moved
-	f.mustLift(Options{Force: true})
+	f.mustLift(force)
+}
+
+func TestFileThatWasNotCopiedIsNeverOverwritten(t *testing.T) {
+	for _, name := range []string{"lock.go", "monitor/alerts.yml", manifestFile} {
+		f := newFixture(t)
+		f.write(name, "mine")
+		message := f.refused("lift", Options{With: "monitor", Force: true, KeyPrefix: new("a:")})
+		assert.Contains(t, message, filepath.Base(name))
+		assert.Regexp(t, startsAgain, message)
+	}
+}
+
+func TestClashesNeedForce(t *testing.T) {
+	f := newFixture(t)
+	f.write("a.go", "package lock\n\ntype Option string\n")
+	f.write("b.go", "package other\n")
+	f.write("tool.go", "//go:build ignore\n\npackage main\n")
+	preview := f.refused("lift", Options{})
+	assert.Contains(t, preview, "choose another DEST")
+	for _, out := range []string{preview, f.mustLift(force)} {
+		assert.Contains(t, out, "a.go and options.go both declare lock.Option")
+		assert.Contains(t, out, "b.go is in package other, not lock")
+		assert.NotContains(t, out, "tool.go")
+	}
+}
+
+func TestFilesOutsideTheDestinationAreUntouched(t *testing.T) {
+	f := newFixture(t)
+	f.mustLift(Options{})
+	f.write("../outside.go", "mine")
+	f.write(manifestFile, f.read(manifestFile)+checksum("mine")+"  ../outside.go\n")
+	assert.Contains(t, f.refused("lift", force), "damaged")
+}
+
+func TestSmokeTestSuitsItsLock(t *testing.T) {
+	for lock, hasNodes := range map[string]bool{"05": false, "fair": false, "06": true, "07": true} {
+		f := newRealFixture(t)
+		f.mustLift(Options{Lock: lock})
+		test := f.read(smokeFile)
+		assert.Equal(t, hasNodes, strings.Contains(test, "New(nodes)"), lock)
+		assert.Equal(t, hasNodes, strings.Contains(test, "report a refused connection"), lock)
+	}
 }

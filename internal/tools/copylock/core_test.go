@@ -1,6 +1,7 @@
 package copylock
 
 import (
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,13 +16,12 @@ import (
 
 // corePackages returns the subpackages of the copy's core, without the test suite.
 func (f *fixture) corePackages() (names []string) {
-	for _, dir := range dirsOf(f.goFiles().Names()) {
-		if name, ok := strings.CutPrefix(dir, repo.CoreDir+"/"); ok && name != "coretest" {
+	for _, file := range f.goFiles().Names() {
+		if name, ok := strings.CutPrefix(path.Dir(file), repo.CoreDir+"/"); ok && name != "coretest" {
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
-	return names
+	return slices.Compact(names)
 }
 
 // Each lock replaces the previous one, so this also checks that no stale package remains.
@@ -43,7 +43,7 @@ func TestLiftCopiesOnlyTheImportedPartsOfTheCore(t *testing.T) {
 	}
 
 	f.write("internal/mine.go", "package internal\n")
-	f.mustCopy(keepKeys)
+	f.mustCopy(force)
 	assert.NoDirExists(t, f.path(repo.CoreDir))
 	assert.FileExists(t, f.path("internal/mine.go"))
 }
@@ -65,70 +65,10 @@ func TestCopiedCoreIsTheTestedCode(t *testing.T) {
 	assert.Positive(t, compared)
 }
 
-// These are the parts of a copy of release 23bf499e that decide its keys.
-const (
-	corelessOptions = `package lock
-
-// The default is "lock:".
-func defaultOptions() options {
-	return options{
-		keyPrefix:  "lock:",
-	}
-}
-`
-	corelessLocker = `package lock
-
-func (l *Locker) TryLock() {}
-
-func (l *Locker) redisKey(name string) string {
-	return l.opts.keyPrefix + name
-}
-`
-)
-
-func newCorelessCopy(t *testing.T, locker string) *fixture {
-	f := newRealFixture(t)
-	checksums := manifest{}
-	for name, text := range map[string]string{
-		"options.go": corelessOptions, "locker.go": locker, "retry.go": "package lock\n",
-	} {
-		f.write(name, text)
-		checksums[name] = checksum(text)
-	}
-	f.write(manifestFile, checksums.String())
-	return f
-}
-
-func TestUpdateOfACopyWithoutTheCore(t *testing.T) {
-	f := newCorelessCopy(t, corelessLocker)
-	out := f.mustLift(Options{Force: true})
-	f.assertPrefix("lock:", out)
-	assert.NotContains(t, out, "WARNING")
-	assert.NoFileExists(t, f.path("retry.go"))
-	assert.NoDirExists(t, f.path(backupRoot))
-
-	f = newCorelessCopy(t, strings.Replace(corelessLocker, "+ name", `+ name + ":v2"`, 1))
-	f.assertNeedsPrefix("lift", Options{Force: true}, "lock:")
-}
-
-// The edited file also differs from its successor, so only its checksum can vouch for the rest.
-func TestEditedPrefixIsKeptInAFileThatHasChangedSince(t *testing.T) {
-	inCode := strings.Replace(corelessOptions, `"lock:",`, `"shop:",`, 1)
-	inCommentToo := strings.ReplaceAll(corelessOptions, `"lock:"`, `"shop:"`)
-	for _, edited := range []string{inCode, inCommentToo} {
-		f := newCorelessCopy(t, corelessLocker)
-		f.write("options.go", edited)
-		out := f.mustLift(Options{Force: true})
-		f.assertPrefix("shop:", out)
-		assert.NotContains(t, out, "WARNING")
-		require.Equal(t, edited, f.read("_lift-backup/1/options.go"))
-	}
-}
-
-func TestOwnFilesInTheCoreAreReportedIfTheyConflict(t *testing.T) {
+func TestOwnFilesInTheCoreAreReportedIfTheyClash(t *testing.T) {
 	for text, want := range map[string]string{
 		"package mycore\n":                        "internal/lockcore/mine.go is in package mycore, not",
-		"package lockcore\n\nfunc OpError() {}\n": "internal/lockcore/errors.go both declare",
+		"package lockcore\n\nfunc OpError() {}\n": "errors.go and internal/lockcore/mine.go both",
 		"package lockcore\n\nfunc New() {}\n":     "",
 	} {
 		f := newRealFixture(t)
@@ -141,15 +81,4 @@ func TestOwnFilesInTheCoreAreReportedIfTheyConflict(t *testing.T) {
 		require.Error(t, err)
 		assert.Contains(t, strings.Join(strings.Fields(err.Error()), " "), want)
 	}
-}
-
-func TestAnotherEditedDefaultNeedsNoPrefix(t *testing.T) {
-	f := newRealFixture(t)
-	f.mustLift(Options{KeyPrefix: new("shop:")})
-	f.edit(coreOptions, "5 * time.Second", "9 * time.Second")
-	f.outdate(coreOptions)
-	out := f.mustLift(Options{Force: true})
-	f.assertPrefix("shop:", out)
-	assert.NotContains(t, out, "WARNING")
-	assert.FileExists(t, f.path("_lift-backup/1/"+coreOptions))
 }

@@ -20,7 +20,7 @@ type destination struct {
 	moduleRoot string
 	relative   string // slash-separated, from moduleRoot: "internal/lock"
 	goMod      *modfile.File
-	copied     earlierManifest
+	copied     manifest
 }
 
 func openDestination(r *repo.Repo, dir string) (destination, error) {
@@ -52,7 +52,7 @@ func openDestination(r *repo.Repo, dir string) (destination, error) {
 	if strings.HasPrefix(d.relative+"/", "vendor/") {
 		return destination{}, fmt.Errorf("go mod vendor would delete %s: name another directory", dir)
 	}
-	d.copied, err = readManifest(d.path(manifestFile))
+	d.copied, err = d.earlierCopy()
 	return d, err
 }
 
@@ -110,7 +110,7 @@ func (d destination) packageName() string {
 	if len(files) == 0 {
 		return ""
 	}
-	return strings.TrimSuffix(gosource.PackageName(files[files.Names()[0]]), "_test")
+	return packageOf(files[files.Names()[0]])
 }
 
 func readGoMod(file string) (*modfile.File, error) {

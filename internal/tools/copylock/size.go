@@ -15,31 +15,11 @@ type Size struct {
 	Lines     int
 }
 
-// CopySize returns the size of what [Copy] writes.
-func CopySize(r *repo.Repo, lock string) (Size, error) {
-	dir, err := chapterDir(r, lock)
-	if err != nil {
-		return Size{}, err
-	}
-	return sizeOf(lockGoBundle(r, dir, emptyDestination(r), Options{}))
-}
-
-// LiftSize returns the size of what [Lift] writes.
-func LiftSize(r *repo.Repo, lock, with string) (Size, error) {
-	dir, err := productionDir(r, lock)
-	if err != nil {
-		return Size{}, err
-	}
-	return sizeOf(productionBundle(r, dir, emptyDestination(r), Options{With: with}))
-}
-
-// emptyDestination is a directory that does not exist.
-func emptyDestination(r *repo.Repo) destination {
+// SizeOf returns the size of a copy of the lock in dir.
+func SizeOf(r *repo.Repo, dir, with string) (Size, error) {
 	goMod := &modfile.File{Module: &modfile.Module{Mod: module.Version{Path: "shop"}}}
-	return destination{moduleRoot: r.Path("shop"), relative: "lock", goMod: goMod}
-}
-
-func sizeOf(b *bundle, err error) (Size, error) {
+	nowhere := destination{moduleRoot: r.Path("shop"), relative: "lock", goMod: goMod, copied: noCopy}
+	b, err := newBundle(r, lockDir(dir), nowhere, Options{With: with})
 	if err != nil {
 		return Size{}, err
 	}

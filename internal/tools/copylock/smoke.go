@@ -3,7 +3,6 @@ package copylock
 import (
 	_ "embed"
 	"fmt"
-	"regexp"
 	"strings"
 	"text/template"
 
@@ -16,20 +15,17 @@ const smokeFile = "smoke_test.go"
 //go:embed smoke.tmpl
 var smokeText string
 
-var (
-	smokeTemplate = template.Must(template.New(smokeFile).Option("missingkey=error").Parse(smokeText))
-	newTakesSlice = regexp.MustCompile(`\Afunc New\(\s*\w+ \[\]`)
-)
+var smokeTemplate = template.Must(
+	template.New(smokeFile).Option("missingkey=error").Parse(smokeText))
 
 // addSmokeTest adds a test that runs a production lock against the user's own Redis.
-func (b *bundle) addSmokeTest(r *repo.Repo, dest destination, constructor gosource.Decl) error {
+func (b *bundle) addSmokeTest(r *repo.Repo, dest destination) error {
 	settings, err := recommendedSettings(r)
 	if err != nil {
 		return err
 	}
-	multiNode := newTakesSlice.MatchString(constructor.String())
 	addr := "localhost:6379"
-	if multiNode {
+	if b.lock.hasQuorum() {
 		addr = "host1:6379,host2:6379,host3:6379"
 	}
 	b.advice += fmt.Sprintf(`Then run the smoke test against your own Redis:
@@ -48,7 +44,7 @@ locks' repository, at the end of docs/production.md.
 		"Package":     b.packageName,
 		"Path":        "./" + dest.relative,
 		"Addr":        addr,
-		"MultiNode":   multiNode,
+		"MultiNode":   b.lock.hasQuorum(),
 		"HasWatchdog": hasWatchdog,
 		"Settings":    settings,
 	})

@@ -55,9 +55,13 @@ func addedLines(before, after gosource.Files) int {
 // copySizes compares the kinds of copy of one chapter's lock.
 func (g *generator) copySizes(_ page, args []string) (string, error) {
 	lock := args[0]
-	small, smallErr := copylock.CopySize(g.repo, lock)
-	production, productionErr := copylock.LiftSize(g.repo, lock, "")
-	monitored, monitoredErr := copylock.LiftSize(g.repo, lock, "monitor")
+	ch, err := g.repo.Chapter(lock)
+	if err != nil {
+		return "", err
+	}
+	small, smallErr := copylock.SizeOf(g.repo, ch.Dir, "")
+	production, productionErr := copylock.SizeOf(g.repo, ch.CodeDir, "")
+	monitored, monitoredErr := copylock.SizeOf(g.repo, ch.CodeDir, "monitor")
 	if err := cmp.Or(smallErr, productionErr, monitoredErr); err != nil {
 		return "", err
 	}

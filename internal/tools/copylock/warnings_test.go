@@ -17,22 +17,19 @@ func TestNewStoredTypeWarns(t *testing.T) {
 		out, err := commands[other.command](f, Options{Lock: other.lock, Force: true})
 		require.NoError(t, err)
 		assert.Regexp(t, want, out, other)
-		out = f.mustCopy(Options{Lock: "05", Force: true, KeyPrefix: new("lock:")})
+		out = f.mustCopy(Options{Lock: "05", Force: true})
 		assert.Regexp(t, want, out, other)
 	}
-
-	f := newRealFixture(t)
-	f.write("lock.go", "package mine\n")
-	assert.Regexp(t, want, f.mustCopy(Options{Lock: "05", Force: true, KeyPrefix: new("lock:")}))
 }
 
 func TestReplacingOneNodeWithAQuorumOrBackWarns(t *testing.T) {
 	const want = `(?s)WARNING.*quorum.*"Changing the nodes"`
 	for name, run := range commands {
-		_, err := run(newCopy(t), Options{Lock: "06"})
-		assert.Regexp(t, want, err, "%s without FORCE", name)
-
 		f := newRealFixture(t)
+		f.mustCopy(Options{})
+		assert.Regexp(t, want, f.refused(name, Options{Lock: "06"}), "%s without FORCE", name)
+
+		f = newRealFixture(t)
 		for i, step := range []struct {
 			lock  string
 			warns bool
@@ -57,31 +54,26 @@ func TestReplacingOneNodeWithAQuorumOrBackWarns(t *testing.T) {
 	}
 }
 
-func TestReplacingOwnCodeWithAQuorumWarns(t *testing.T) {
+func TestOnlyLockGoInPlaceOfAProductionLockWarnsOfTheOption(t *testing.T) {
 	f := newRealFixture(t)
-	f.write("lock.go", "package mine\n")
-	out := f.mustCopy(Options{Lock: "06", Force: true, KeyPrefix: new("lock:")})
-	assert.Contains(t, out, "the Redis nodes may change")
+	f.mustCopy(Options{KeyPrefix: new("shop:")})
+	for _, lock := range []string{"04", "03", "05", "fair"} {
+		out := f.mustLift(Options{Lock: lock, Force: true})
+		f.assertPrefix("shop:", out)
+		assert.NotContains(t, out, "WARNING", lock)
+	}
+	out := f.mustCopy(force)
+	f.assertPrefix("shop:", out)
+	assert.Contains(t, out, "WARNING: lock.go has no WithKeyPrefix")
 }
 
-func TestOwnInterfaceIsOnlyANameConflict(t *testing.T) {
-	const own = "package lock\n\ntype Locker interface{ Lock(name string) error }\n"
-	for file, want := range map[string]string{
-		"api.go":    "api.go and locker.go both declare lock.Locker",
-		"locker.go": "You may have written or edited",
-	} {
-		f := newRealFixture(t)
-		f.write(file, own)
-		for _, out := range []string{
-			f.preview(Options{Lock: "07"}), f.mustLift(Options{Lock: "07", Force: true}),
-		} {
-			assert.Contains(t, out, want)
-			assert.NotRegexp(t, "WARNING|KEY_PREFIX", out)
-		}
-
-		f = newRealFixture(t)
-		f.write(file, own)
-		f.write("redis.go", "package lock\n\nfunc (m mutex) Lock() { m.rdb.SetNX(ctx, k, v, ttl) }\n")
-		f.assertNeedsPrefix("lift", Options{Lock: "07", Force: true}, "<prefix>")
+func TestAnotherLockNeedsAnUneditedCopy(t *testing.T) {
+	f := newRealFixture(t)
+	f.mustCopy(Options{})
+	f.edit("lock.go", "\npackage ", "\n// Mine.\npackage ")
+	for command := range commands {
+		message := f.refused(command, Options{Lock: "06", Force: true})
+		assert.Contains(t, message, "cannot take over your edits:\n  lock.go\n")
+		assert.Regexp(t, startsAgain, message)
 	}
 }

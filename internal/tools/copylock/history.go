@@ -1,0 +1,54 @@
+package copylock
+
+import (
+	"regexp"
+	"strings"
+
+	"example.com/redislock/internal/tools/repo"
+)
+
+// A manifest's commit is unknown, or a hash that may be followed by one of the remarks.
+const (
+	unknownCommit = "unknown"
+	withChanges   = " with changes"
+	fromArchive   = " from an archive"
+)
+
+// archivedCommit is filled in by git archive, and so in a ZIP download. See .gitattributes.
+var archivedCommit = "$Format:%h$"
+
+var commitHash = regexp.MustCompile(`^[0-9a-f]{7,64}\b`)
+
+// currentCommit describes the state of the repository for a manifest.
+func currentCommit(r *repo.Repo) string {
+	head := r.Git("rev-parse", "--short", "HEAD")
+	switch {
+	case head != "" && r.Git("--no-optional-locks", "status", "--porcelain", "-unormal") != "":
+		return head + withChanges
+	case head != "":
+		return head
+	case commitHash.MatchString(archivedCommit):
+		return archivedCommit + fromArchive
+	default:
+		return unknownCommit
+	}
+}
+
+// sharedCommit returns the newest commit that the histories of HEAD and of a manifest's commit have
+// in common, or "". So a manifest can select neither foreign code nor an option of git.
+func sharedCommit(r *repo.Repo, commit string) string {
+	hash := commitHash.FindString(commit)
+	if hash == "" {
+		return ""
+	}
+	return r.Git("merge-base", hash, "HEAD")
+}
+
+// mayHaveEdits reports whether a copy may have come from an edited repository. Its checksums would
+// then include the edits. Without the whole history, only the commit's remark can tell.
+func mayHaveEdits(r *repo.Repo, commit string) bool {
+	if r.Git("rev-parse", "--is-shallow-repository") != "false" {
+		return strings.HasSuffix(commit, withChanges)
+	}
+	return !strings.HasPrefix(sharedCommit(r, commit), commit)
+}
