@@ -46,7 +46,7 @@ var prometheus = dependency{prometheusPath, "v1.20.0", "v1.20.0", "v1.23.2", ""}
 
 const goRedisNote = `
     This version needs Go 1.26. Those before v9.7.3 can admit two holders, and
-    so can v9.16 to v9.23 on Redis Cloud and Redis Enterprise.`
+    so can v9.15 to v9.23 on Redis Cloud and Redis Enterprise.`
 
 const productionNote = goRedisNote + `
     A production lock needs v9.24 or later.`
@@ -62,7 +62,7 @@ func (d dependency) accepts(version string) bool {
 // mixesUpReplies reports whether go-redis can give a caller another's reply after a maintenance
 // handoff. Prereleases count: "-0" sorts before them.
 func mixesUpReplies(goRedis string) bool {
-	return semver.Compare(goRedis, "v9.16.0-0") >= 0 && semver.Compare(goRedis, "v9.24.0") < 0
+	return semver.Compare(goRedis, "v9.15.0-0") >= 0 && semver.Compare(goRedis, "v9.24.0") < 0
 }
 
 // goLineFor returns the oldest go line that suits both the locks and a version of go-redis.
