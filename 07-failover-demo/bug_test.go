@@ -94,6 +94,32 @@ func TestFix_FenceRisesAfterALostCounter(t *testing.T) {
 	})
 }
 
+// That fix's limit: once the counter is lost, nothing lifts later fences above a fast clock's.
+func TestLimit_FastClockAndLostCounter(t *testing.T) {
+	server, storage := miniredis.RunT(t), connect(t, miniredis.RunT(t))
+	now := time.Date(2030, time.January, 1, 12, 0, 0, 0, time.UTC)
+
+	a := acquireAt(t, server, "A", now.Add(time.Hour)) // A's clock is an hour fast. A then pauses.
+	server.FlushAll()
+	b := acquireAt(t, server, "B", now.Add(time.Minute))
+	require.True(t, write(t, storage, "from B", b))
+	server.Del(key) // B releases.
+
+	assert.True(t, write(t, storage, "from A", a), "the first cost: a stale write is accepted")
+	c := acquireAt(t, server, "C", now.Add(2*time.Minute))
+	assert.False(t, write(t, storage, "from C", c), "the second: a rightful holder is rejected")
+}
+
+// acquireAt acquires the lock for a client whose own clock shows the given time.
+func acquireAt(t *testing.T, server *miniredis.Miniredis, token string,
+	clock time.Time) (fence int64) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(clock))
+		fence = acquireFence(t, []redis.UniversalClient{connect(t, server)}, token)
+	})
+	return fence
+}
+
 func restartEmpty(server *miniredis.Miniredis) {
 	server.FlushAll()
 	time.Sleep(time.Second)
