@@ -4,7 +4,7 @@
 // It has two deliberate bugs, which chapter 2 fixes. Do not use it.
 //
 // Call [Do] with a lock's name. It is built on [Acquire] and [Release], which take the Redis key.
-// Do returns [ErrBusy] if the lock stays held.
+// Do returns [ErrBusy], or its context's error, if the lock stays held.
 package naivesetnx
 
 import (

@@ -39,12 +39,12 @@ func TestGetThenDelInterleaved(t *testing.T) {
 	})
 }
 
-// When a reply is lost, the client retries a command that Redis has already executed. Acquiring
+// When a reply is lost, the client resends a command that Redis has already executed. Acquiring
 // must therefore be idempotent.
 func TestReplyLostOnAcquire(t *testing.T) {
 	story.Run(t, story.Scenario{
 		Chapter: "03",
-		Summary: "The reply to A's SET is lost. A retries and is blocked by its own key.",
+		Summary: "The reply to A's SET is lost. A resends it and is blocked by its own key.",
 		Steps: func(s *story.Stage) {
 			a, b := s.Actor("A"), s.Actor("B")
 
@@ -57,16 +57,16 @@ func TestReplyLostOnAcquire(t *testing.T) {
 		Expect: story.Expect{
 			"lock 01": story.Stuck,
 			"lock 02": story.Stuck,
-			"lock 03": story.Safe("acquire is idempotent; the retry finds A's token and succeeds"),
+			"lock 03": story.Safe("acquire is idempotent; the resend finds A's token and succeeds"),
 		},
 	})
 }
 
-// go-redis retries a DEL without repeating the GET that checked the token.
+// go-redis resends a DEL without repeating the GET that checked the token.
 func TestReplyLostOnRelease(t *testing.T) {
 	story.Run(t, story.Scenario{
 		Chapter: "03",
-		Summary: "The reply to A's DEL is lost. A retries and deletes B's key.",
+		Summary: "The reply to A's DEL is lost. A resends it and deletes B's key.",
 		Steps: func(s *story.Stage) {
 			a, b := s.Actor("A"), s.Actor("B")
 
@@ -75,14 +75,14 @@ func TestReplyLostOnRelease(t *testing.T) {
 			a.PauseAfter(story.Release)
 			a.Unlock()            // The key is deleted, but A does not know that.
 			b.At(10.05).TryLock() // B acquires the lock.
-			a.At(10.1).Resume()   // A retries.
+			a.At(10.1).Resume()   // A resends the release.
 			b.At(20).Unlock()
 			a.At(25).TryLock()
 		},
 		Expect: story.Expect{
 			"lock 01": story.DeletedOthers,
 			"lock 02": story.DeletedOthers,
-			"lock 03": story.Safe("the retry finds B's token and deletes nothing"),
+			"lock 03": story.Safe("the resend finds B's token and deletes nothing"),
 		},
 	})
 }
@@ -98,7 +98,7 @@ func TestOldUnlockArrives(t *testing.T) {
 
 			a.At(0).TryLock()
 			release := a.At(5).DeliverLate(story.Release)
-			a.Unlock()         // Times out. A retry or the TTL removes the key.
+			a.Unlock()         // Times out. A resend or the TTL removes the key.
 			a.At(31).TryLock() // A acquires the lock again, with a new token.
 			s.At(32)
 			release.Deliver()  // Lock 02 deletes A's new key,

@@ -175,7 +175,7 @@ func Watch(ctx context.Context, nodes []redis.UniversalClient, key, token string
 			renewed, err := Renew(leaseCtx, nodes, key, token, ttl)
 			switch {
 			case err != nil: // The outcome is unknown, so keep the old deadline.
-				delay = ttl / 30 // Retry soon: up to 20 attempts fit, if they fail quickly.
+				delay = ttl / 30 // Renew again soon: up to 20 attempts fit, if they fail quickly.
 			case renewed:
 				delay = ttl / 3
 				expiry.Reset(time.Until(validUntil(sent, ttl)))

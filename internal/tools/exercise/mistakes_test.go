@@ -35,8 +35,8 @@ func uncheckedPcall(script, command string) []edit {
 	return []edit{{script, "redis.call('" + command + "'", "redis.pcall('" + command + "'"}}
 }
 
-// onRetry makes acquireScript run a command when it finds its own token.
-func onRetry(command string) []edit {
+// onResend makes acquireScript run a command when it finds its own token.
+func onResend(command string) []edit {
 	return []edit{{"acquireScript", "== token then", "== token then redis.call(" + command + ")"}}
 }
 
@@ -127,10 +127,10 @@ var causes = map[string]string{
 	"GETDEL then restore":               "Restoring the key is too late",
 	"GET, GETDEL, then restore":         "Restoring the key is too late",
 	"GET then DEL":                      "checks with one command",
-	"retry runs EXPIRE":                 "take seconds",
-	"retry runs SET without PX":         "rewrites the key without one",
-	"retry removes the TTL":             "finds its own token",
-	"retry shortens the TTL":            "another hold may need a longer one",
+	"resend runs EXPIRE":                "take seconds",
+	"resend runs SET without PX":        "rewrites the key without one",
+	"resend removes the TTL":            "finds its own token",
+	"resend shortens the TTL":           "another hold may need a longer one",
 	"Eval outlives the timeout":         "go-redis resends",
 	"Write returns HSET's reply":        "stores the value but does not return true",
 	"String instead of Text":            "String()",
@@ -358,18 +358,18 @@ var mistakes = map[string][]mistake{
 		{"script does not delete", "Release frees the lock", []edit{
 			{"releaseScript", "redis.call('DEL', key)", "1"},
 		}},
-		{"own key reported as busy", "Acquire succeeds when a lost reply causes a retry", []edit{
+		{"own key reported as busy", "Acquire succeeds when a lost reply causes a resend", []edit{
 			ownKeyIsBusy,
 		}},
-		{"retry runs EXPIRE", "the right TTL", onRetry("'EXPIRE', key, ttl")},
-		{"retry runs SET without PX", "the right TTL", onRetry("'SET', key, token")},
+		{"resend runs EXPIRE", "the right TTL", onResend("'EXPIRE', key, ttl")},
+		{"resend runs SET without PX", "the right TTL", onResend("'SET', key, token")},
 		{"late release reported as done", "Release never deletes another client's key", []edit{
 			{"Release", "return rdb.Eval", tokenCheckInGo + "return true, rdb.Eval"},
 			{"Release", ".Bool()", ".Err()"},
 		}},
 		{"GET error ignored", "If Redis fails after a lost reply",
 			setThenGet("return rdb.Get(ctx, key).Val() == token, nil")},
-		{"retry resets the TTL", "A retried Acquire never changes another client's key",
+		{"resend resets the TTL", "A resent Acquire never changes another client's key",
 			setThenGet(tokenCheckInGo + "return rdb.PExpire(ctx, key, ttl).Result()")},
 		{"falls back to GET and DEL", "Release stays atomic after a command has failed", []edit{
 			{"Release", "return rdb.Eval", "released, err = rdb.Eval"},
@@ -538,10 +538,10 @@ var mistakes = map[string][]mistake{
 			{"Watch", "WithCancelCause(ctx)", `WithCancelCause(context.Background())
 				context.AfterFunc(ctx, func() { cancel(ErrLost) })`},
 		}},
-		{"fixed retry delay", "Watch survives an outage", []edit{
+		{"fixed delay after an error", "Watch survives an outage", []edit{
 			{"Watch", "delay = ttl / 30", "delay = time.Second"},
 		}},
-		{"retry counted from the reply", "After a retried renewal", []edit{
+		{"next renewal counted from the reply", "After a failed renewal", []edit{
 			{"Watch", "case renewed:", "case renewed: if delay != ttl/3 { sent = time.Now() }"},
 		}},
 	},
@@ -585,24 +585,24 @@ var mistakes = map[string][]mistake{
 		{"TTL never extended", "A nested Acquire extends the TTL but never shortens it", []edit{
 			{"acquireScript", "< tonumber(ttl)", "< 0"},
 		}},
-		{"retry reported as busy", "A retried Acquire adds no hold", []edit{
+		{"resend reported as busy", "A resent Acquire adds no hold", []edit{
 			{
 				"acquireScript",
 				"redis.call('HSET', key, token, owner)",
 				"if redis.call('HSET', key, token, owner) == 0 then return 0 end",
 			},
 		}},
-		{"retry runs EXPIRE", "adds no hold, and leaves the right TTL", []edit{
+		{"resend runs EXPIRE", "adds no hold, and leaves the right TTL", []edit{
 			{"acquireScript", "local current", `
 				if redis.call('HEXISTS', key, token) == 1 then return redis.call('EXPIRE', key, ttl) end
 				local current`},
 		}},
-		{"retry removes the TTL", "adds no hold, and leaves the right TTL", []edit{
+		{"resend removes the TTL", "adds no hold, and leaves the right TTL", []edit{
 			{"acquireScript", "local current", `
 				if redis.call('HEXISTS', key, token) == 1 then redis.call('PERSIST', key) return 1 end
 				local current`},
 		}},
-		{"retry shortens the TTL", "A retried Acquire never shortens the TTL", []edit{
+		{"resend shortens the TTL", "A resent Acquire never shortens the TTL", []edit{
 			{"acquireScript", "local current", `
 				if redis.call('HEXISTS', key, token) == 1 then return redis.call('PEXPIRE', key, ttl) end
 				local current`},
@@ -936,8 +936,8 @@ var mistakes = map[string][]mistake{
 		{"resent acquire reported as busy", "Acquire succeeds when a lost reply", []edit{
 			ownKeyIsBusy,
 		}},
-		{"retry runs EXPIRE", "the right TTL", onRetry("'EXPIRE', key, ttl")},
-		{"retry runs SET without PX", "the right TTL", onRetry("'SET', key, token")},
+		{"resend runs EXPIRE", "the right TTL", onResend("'EXPIRE', key, ttl")},
+		{"resend runs SET without PX", "the right TTL", onResend("'SET', key, token")},
 		{"resent acquire returns 1", "A resent Acquire also gets a higher fence", []edit{
 			{"acquireScript", "tonumber(redis.call('GET', counter) or 1)", "1"},
 		}},

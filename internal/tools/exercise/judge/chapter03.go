@@ -54,10 +54,10 @@ func (l lock) atomicReleaseRequirements() []requirement {
 
 func (l lock) resendRequirements() []requirement {
 	return []requirement{
-		{"Acquire succeeds when a lost reply causes a retry, and leaves the right TTL",
+		{"Acquire succeeds when a lost reply causes a resend, and leaves the right TTL",
 			l.survivesLostReply},
 		{"If Redis fails after a lost reply, Acquire returns the error", l.resendReturnsErrors},
-		{"A retried Acquire never changes another client's key", l.resendsAtomically},
+		{"A resent Acquire never changes another client's key", l.resendsAtomically},
 	}
 }
 
@@ -123,15 +123,15 @@ func (l lock) survivesLostReply(tr *trial) {
 		"key that holds your token as success.")
 	start := time.Now()
 	if l.acquireWithLostReply(tr, tr.a.newHold()) {
-		tr.expectTTLAfterRetry(start)
+		tr.expectTTLAfterResend(start)
 	}
 }
 
-// expectTTLAfterRetry accepts a TTL that began at any time since start, because a retry may leave
+// expectTTLAfterResend accepts a TTL that began at any time since start, because a resend may leave
 // the TTL alone or reset it.
-func (tr *trial) expectTTLAfterRetry(start time.Time) {
+func (tr *trial) expectTTLAfterResend(start time.Time) {
 	tr.suspect("When Acquire finds its own token, it sets a wrong TTL, or rewrites the key " +
-		"without one. A retry can leave the key as it is.")
+		"without one. A resend can leave the key as it is.")
 	if left := tr.node.TTL(key); ttl-time.Since(start) <= left && left <= ttl {
 		return
 	}
@@ -146,12 +146,12 @@ func (l lock) acquireWithLostReply(tr *trial, h *hold) (resent bool) {
 	if !c.ok && errors.Is(c.err, io.EOF) {
 		return false
 	}
-	c.expect(true, "the key that its retry found is its own")
+	c.expect(true, "the key that its resend found is its own")
 	return true
 }
 
-// acquireAndPauseInRetry loses the first reply, and pauses A at the fault position.
-func (l lock) acquireAndPauseInRetry(tr *trial) *call {
+// acquireAndPauseInResend loses the first reply, and pauses A at the fault position.
+func (l lock) acquireAndPauseInResend(tr *trial) *call {
 	tr.a.LoseReply(anyCommand, 1)
 	tr.a.PauseBefore(tr.faultTarget())
 	c := l.acquire(tr, tr.a.newHold())
@@ -161,7 +161,7 @@ func (l lock) acquireAndPauseInRetry(tr *trial) *call {
 
 func (l lock) resendReturnsErrors(tr *trial) {
 	tr.suspect("The error of the command that looks for the token is dropped, for example by Val.")
-	paused := l.acquireAndPauseInRetry(tr)
+	paused := l.acquireAndPauseInResend(tr)
 	if !tr.faultFired.Load() {
 		return
 	}
@@ -172,7 +172,7 @@ func (l lock) resendReturnsErrors(tr *trial) {
 
 func (l lock) resendsAtomically(tr *trial) {
 	tr.suspect("Acquire finds its token with one command, and sets the TTL with another.")
-	paused := l.acquireAndPauseInRetry(tr)
+	paused := l.acquireAndPauseInResend(tr)
 	tr.node.Delete(key)
 	l.mustAcquire(tr, tr.b)
 	expiry := time.Now().Add(ttl)

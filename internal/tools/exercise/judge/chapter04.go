@@ -43,7 +43,7 @@ func (s Lock04) requirements() []requirement {
 		l.watchRequirements(),
 		[]requirement{
 			{"Watch cancels at least 1% of ttl before the key can expire", l.keepsMargin},
-			{"After a retried renewal, the deadline counts from the send", l.countsFromRetry},
+			{"After a failed renewal, the deadline counts from the next send", l.countsFromNextSend},
 			{"Watch gives ErrLost as the cause of a loss", l.cancelsWith(s.ErrLost)},
 			{"Watch stops renewing after a loss", l.stopsAfterLoss},
 		},

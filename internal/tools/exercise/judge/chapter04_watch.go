@@ -88,7 +88,7 @@ func (w watchdog) expectCancelledBeforeExpiry(causes lateCauses) {
 	if w.cancelledWithin(tr.node.TTL(key) - time.Microsecond) {
 		return
 	}
-	patience := w.ttl / 2 // Retries that fail at once would fill the timeline.
+	patience := w.ttl / 2 // Renewals that fail at once would fill the timeline.
 	if tr.a.redisHangs.Load() {
 		patience = 100 * w.ttl
 	}
@@ -193,10 +193,10 @@ func (l lock) stopsRenewing(tr *trial) {
 }
 
 func (l lock) survivesOutage(tr *trial) {
-	tr.suspect("Watch gives up on an error, or waits too long to retry. Only the deadline or a " +
+	tr.suspect("Watch gives up on an error, or waits too long after it. Only the deadline or a " +
 		"refusal ends the lease. Check err first: Renew also returns false after an error.")
 	h := tr.a.newHold()
-	h.ttl = time.Second // exposes a fixed delay before the retry
+	h.ttl = time.Second // exposes a fixed delay after an error
 	w := l.acquireAndWatch(tr, h)
 	for range 10 {
 		w.pauseBeforeRenewal()
@@ -273,8 +273,8 @@ func (l lock) countsFromSend(tr *trial) {
 	w.expectCancelledBeforeExpiry(lateCauses{})
 }
 
-func (l lock) countsFromRetry(tr *trial) {
-	tr.suspect("The retry has code of its own, which notes the time after Renew has returned.")
+func (l lock) countsFromNextSend(tr *trial) {
+	tr.suspect("After an error, Watch runs other code, which notes the time after Renew returns.")
 	w := l.acquireAndWatch(tr, tr.a.newHold())
 	w.expectHeldFor(ttl + time.Second)
 	tr.delayReplies(tr.a, slowReply)

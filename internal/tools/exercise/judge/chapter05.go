@@ -54,9 +54,9 @@ func (l lock) reentryRequirements() []requirement {
 		{"The owner can acquire the lock again", l.reenters},
 		{"Only the last Release frees the lock", l.freesAfterLastRelease},
 		{"A nested Acquire extends the TTL but never shortens it", l.keepsLongerTTL},
-		{"A retried Acquire adds no hold, and leaves the right TTL", l.acquireIsIdempotent},
-		{"A retried Acquire never shortens the TTL", l.retryKeepsLongerTTL},
-		{"A retried Release removes no other hold", l.releaseIsIdempotent},
+		{"A resent Acquire adds no hold, and leaves the right TTL", l.acquireIsIdempotent},
+		{"A resent Acquire never shortens the TTL", l.resendKeepsLongerTTL},
+		{"A resent Release removes no other hold", l.releaseIsIdempotent},
 	}, l.atomicReleaseRequirements())
 }
 
@@ -122,9 +122,9 @@ func (l lock) acquireIsIdempotent(tr *trial) {
 	start := time.Now()
 	holds := []*hold{l.mustAcquire(tr, tr.a), l.mustAcquire(tr, tr.a)}
 	for _, h := range holds {
-		l.acquire(tr, h).expect(true, "it is a retry with the same token")
+		l.acquire(tr, h).expect(true, "it is a resend with the same token")
 	}
-	tr.expectTTLAfterRetry(start)
+	tr.expectTTLAfterResend(start)
 	tr.suspect(countsHolds)
 	for _, h := range holds {
 		l.release(tr, h).expect(true, "this hold had not been released yet")
@@ -132,14 +132,14 @@ func (l lock) acquireIsIdempotent(tr *trial) {
 	l.acquire(tr, tr.b.newHold()).expect(true, "A used only two tokens and has released both")
 }
 
-func (l lock) retryKeepsLongerTTL(tr *trial) {
+func (l lock) resendKeepsLongerTTL(tr *trial) {
 	tr.suspect("When Acquire finds its own token, it resets the TTL, but another hold may need a " +
 		"longer one. Set it only if PTTL is less than tonumber(ttl).")
 	l.holdFor(tr, outerTTL)
 	for _, nestedTTL := range []time.Duration{5 * time.Second, slightlyShorterTTL} {
 		nested := l.holdFor(tr, nestedTTL)
-		tr.a.note("retries with the same token")
-		l.acquire(tr, nested).expect(true, "it is a retry with the same token")
+		tr.a.note("resends with the same token")
+		l.acquire(tr, nested).expect(true, "it is a resend with the same token")
 		tr.expectTTL(tr.node, outerTTL)
 	}
 }

@@ -143,7 +143,7 @@ func (l lock) releasesInOrder(tr *trial) {
 
 func (l lock) stopsResending(tr *trial) {
 	tr.suspect("A request's context is still live after broadcast has stopped waiting, so " +
-		"go-redis resends the request, or your own retry does. Put nodeTimeout on that context.")
+		"go-redis resends the request, or your own code does. Put nodeTimeout on that context.")
 	const readTimeout = 5 * time.Second
 	nodes := tr.connectNodes(3, func(opts *redis.Options) { opts.ReadTimeout = readTimeout })
 	other := tr.b.newHold()

@@ -12,7 +12,7 @@ import (
 	"example.com/redislock/internal/harness/sim"
 )
 
-// outageReply is an error that go-redis does not retry.
+// outageReply is an error after which go-redis does not resend.
 const outageReply = "ERR unavailable"
 
 // writeRejectedReply is the reply to every write after a failed snapshot.

@@ -157,7 +157,7 @@ func (l lock) acquireReturnsErrors(tr *trial) {
 	tr.expectErrors(func() *call { return l.acquire(tr, tr.a.newHold()) })
 }
 
-// reportsOneError accepts a solution that retries the command.
+// reportsOneError accepts a solution that resends the command.
 func (l lock) reportsOneError(tr *trial) {
 	tr.suspect("A cleanup's result replaces the error of the command that failed.")
 	tr.failOnce(tr.faultTarget())

@@ -44,10 +44,10 @@ func watchConcurrently(ctx context.Context, rdb redis.UniversalClient, key, toke
 	return ctx
 }
 
-func TestRetriedNestedAcquireMayKeepOrExtendTheTTL(t *testing.T) {
-	for _, onRetry := range []string{"", "redis.call('PEXPIRE', KEYS[1], ARGV[2], 'GT')"} {
+func TestResentNestedAcquireMayKeepOrExtendTheTTL(t *testing.T) {
+	for _, onResend := range []string{"", "redis.call('PEXPIRE', KEYS[1], ARGV[2], 'GT')"} {
 		script := `
-			if redis.call('HEXISTS', KEYS[1], ARGV[1]) == 1 then ` + onRetry + ` return 1 end
+			if redis.call('HEXISTS', KEYS[1], ARGV[1]) == 1 then ` + onResend + ` return 1 end
 			local owner = redis.call('HVALS', KEYS[1])[1]
 			if owner and owner ~= ARGV[3] then return 0 end
 			redis.call('HSET', KEYS[1], ARGV[1], ARGV[3])
