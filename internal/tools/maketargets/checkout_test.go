@@ -82,6 +82,10 @@ func TestMakeRunsOnlyGoOnWindows(t *testing.T) {
 	}
 }
 
+func TestMakeTakesADestWithAFinalBackslash(t *testing.T) {
+	assert.Contains(t, makeAsOnWindows(t, "--dry-run", "copy", `DEST=..\shop\`), ` "../shop/" `)
+}
+
 func TestMakeIgnoresAWorkspace(t *testing.T) {
 	dir := repotest.Dir(t, gosource.Files{"go.work": "go 1.26\n"})
 	t.Setenv("GOWORK", filepath.Join(dir, "go.work"))
