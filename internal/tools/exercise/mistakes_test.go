@@ -844,6 +844,7 @@ var mistakes = map[string][]mistake{
 		}},
 		{"SET's reply compared with 'OK'", "Acquire creates a key that expires after ttl", []edit{
 			{"acquireScript", "'PX', ttl)", "'PX', ttl) == 'OK'"},
+			{"acquireScript", " or 1", ""}, // With the default, only the second fence would be wrong.
 		}},
 		{"missing key, then a cleanup", "Acquire creates a key that expires after ttl", []edit{
 			{"Acquire", `, "fence:{" + key + "}"`, ""},
