@@ -1,10 +1,10 @@
 package copylock
 
 import (
-	"maps"
+	"io/fs"
+	"os"
 	"regexp"
 	"slices"
-	"strings"
 
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo"
@@ -33,12 +33,13 @@ func (b *bundle) addCore(r *repo.Repo, dest destination) error {
 		if slices.Contains(added, dir) {
 			continue
 		}
-		files, err := readWithTests(r.Path(dir))
+		names, _ := fs.Glob(os.DirFS(r.Root), dir+"/*.go") // The pattern is valid.
+		files, err := readExisting(r.Root, names...)
 		if err != nil {
 			return err
 		}
 		for name, text := range files {
-			b.files[dir+"/"+name] = withOrigin(text)
+			b.files[name] = withOrigin(text)
 		}
 		added = append(added, dir)
 		missing = append(missing, importedDirs(files)...)
@@ -63,16 +64,3 @@ func importedDirs(files gosource.Files) (dirs []string) {
 	}
 	return dirs
 }
-
-func readWithTests(dir string) (gosource.Files, error) {
-	files, err := gosource.ReadPackage(dir)
-	if err != nil {
-		return nil, err
-	}
-	tests, err := gosource.ReadTests(dir)
-	maps.Copy(files, tests)
-	return files, err
-}
-
-// inCore reports whether a file of a copy belongs to the shared code.
-func inCore(name string) bool { return strings.HasPrefix(name, repo.CoreDir+"/") }

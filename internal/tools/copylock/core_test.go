@@ -54,7 +54,7 @@ func TestCopiedCoreIsTheTestedCode(t *testing.T) {
 	imports := regexp.MustCompile(`(?s)\nimport (\(.*?\n\)|".*?")\n`)
 	compared := 0
 	for name, text := range f.goFiles() {
-		if !inCore(name) {
+		if !strings.HasPrefix(name, repo.CoreDir) {
 			continue
 		}
 		_, text, _ = strings.Cut(text, "\n\n") // the origin

@@ -25,24 +25,18 @@ type dependency struct {
 
 const safeGoRedis = "v9.24.1"
 
-var (
-	lockGoRedis     = dependency{goRedisPath, "v9.7.3", safeGoRedis, safeGoRedis, goRedisNote}
-	productionRedis = dependency{goRedisPath, "v9.24.0", safeGoRedis, safeGoRedis, productionNote}
-)
-
 var lockGoDependencies = []dependency{
-	lockGoRedis,
+	{goRedisPath, "v9.7.3", safeGoRedis, safeGoRedis, goRedisNote},
 	{miniredisPath, "v2.17.0", "v2.17.0", "v2.38.0", " (tests only)"},
 	{testifyPath, "v1.8.0", "v1.8.0", "v1.11.1", " (tests only)"},
 }
 
 var productionDependencies = []dependency{
-	productionRedis,
+	{goRedisPath, "v9.24.0", safeGoRedis, safeGoRedis, productionNote},
 	{miniredisPath, "v2.30.0", "v2.30.0", "v2.38.0", " (tests only)"},
 	{testifyPath, "v1.7.1", "v1.7.1", "v1.11.1", " (tests only)"},
+	{prometheusPath, "v1.20.0", "v1.20.0", "v1.23.2", ""},
 }
-
-var prometheus = dependency{prometheusPath, "v1.20.0", "v1.20.0", "v1.23.2", ""}
 
 const goRedisNote = `
     This version needs Go 1.26. Those before v9.7.3 can admit two holders, and

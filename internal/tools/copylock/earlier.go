@@ -3,7 +3,6 @@ package copylock
 import (
 	"errors"
 	"io/fs"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,25 +14,21 @@ import (
 func (d destination) earlierCopy() (manifest, error) {
 	text, err := gosource.ReadText(d.path(manifestFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return noCopy, nil
+		return manifest{prefix: defaultPrefix}, nil
 	}
 	if err != nil {
-		return noCopy, err
+		return manifest{}, err
 	}
 	m, err := parseManifest(text)
 	if err != nil {
-		return noCopy, err
+		return manifest{}, err
 	}
 	files, err := readExisting(d.path("."), m.names()...)
 	if err != nil {
-		return noCopy, err
+		return manifest{}, err
 	}
 	if m.commit == "" {
 		m.commit = commitOfRelease1(files)
-	}
-	// Forget a monitor that was deleted as a whole, so that WITH=monitor can add it again.
-	if !slices.ContainsFunc(files.Names(), inMonitor) {
-		maps.DeleteFunc(m.checksums, func(name, _ string) bool { return inMonitor(name) })
 	}
 	return m, nil
 }

@@ -71,14 +71,16 @@ func newFixture(t *testing.T) *fixture {
 		coreOptions:                      miniatureOptions,
 		"03-three/production/options.go": "package three\n\ntype Option int\n",
 		"03-three/production/lock_test.go": "package three_test\n\n" +
-			"import \"example.com/redislock/03-three/production\"\n",
+			"import \"example.com/redislock/03-three/production\"\n\n" +
+			"import _ \"" + miniredisPath + "\"\nimport _ \"" + testifyPath + "/require\"\n",
 		"03-three/production/scenarios_test.go": "package three_test\n",
 
 		settingsFile: repotest.ReadFile(t, repotest.Real(t).Path(settingsFile)),
 
 		monitorDir + "/hook_test.go": "package monitor\n",
 		monitorDir + "/audit/main.go": "package main\n\n" +
-			"import \"example.com/redislock/07-failover-demo/monitor\"\n",
+			"import \"example.com/redislock/07-failover-demo/monitor\"\n" +
+			"import _ \"" + prometheusPath + "/prometheus\"\n",
 		monitorDir + "/alerts.yml": "url: https://example.com/redislock/docs/incidents.md\n",
 		monitorDir + "/README.md": "[a](../README.md) [b](alerts.yml) [c](hook_test.go) " +
 			"[d](../../docs/incidents.md#x)\n<!-- not run -->\ngo run ./" + monitorDir + "/audit\n",

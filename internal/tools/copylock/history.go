@@ -23,7 +23,7 @@ var commitHash = regexp.MustCompile(`^[0-9a-f]{7,64}\b`)
 func currentCommit(r *repo.Repo) string {
 	head := r.Git("rev-parse", "--short", "HEAD")
 	switch {
-	case head != "" && r.Git("--no-optional-locks", "status", "--porcelain", "-unormal") != "":
+	case head != "" && hasChanges(r, "."):
 		return head + withChanges
 	case head != "":
 		return head
@@ -32,6 +32,11 @@ func currentCommit(r *repo.Repo) string {
 	default:
 		return unknownCommit
 	}
+}
+
+// hasChanges reports whether any of the paths has uncommitted changes, or untracked files.
+func hasChanges(r *repo.Repo, paths ...string) bool {
+	return r.Git(append([]string{"status", "--porcelain", "-unormal", "--"}, paths...)...) != ""
 }
 
 // sharedCommit returns the newest commit that the histories of HEAD and of a manifest's commit have

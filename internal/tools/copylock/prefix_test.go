@@ -95,6 +95,7 @@ func TestAnotherPrefixIsRefused(t *testing.T) {
 			f := newRealFixture(t)
 			_, err := commands[command](f, Options{KeyPrefix: new("shop:")})
 			require.NoError(t, err)
+			f.write(file, f.read(file)+"\nvar Region, keyPrefix = \"\", \"\"\nvar Old = \"lock:\"\n")
 			message := f.refused(command, Options{KeyPrefix: &prefix, Force: true})
 			assert.Contains(t, message, fmt.Sprintf("KEY_PREFIX is %q", prefix))
 			assert.Contains(t, message, "edit the prefix in "+file)
@@ -110,7 +111,7 @@ func TestEditedPrefixIsNoticedInEveryLock(t *testing.T) {
 				_, err := commands[command](f, Options{Lock: lock, KeyPrefix: &prefix})
 				require.NoError(t, err)
 				f.write(file, strings.ReplaceAll(f.read(file), strconv.Quote(prefix), `"shop:"`)+
-					"// key := "+strconv.Quote(prefix)+"\n")
+					fmt.Sprintf("// key := %q + name\nconst OldKeyPrefix = %[1]q\n", prefix))
 				assert.Regexp(t, needsSomePrefix, f.refused(command, Options{Lock: lock, Force: true}))
 			}
 		}
@@ -162,4 +163,12 @@ func TestExampleKeyIsOnlyForUneditedCode(t *testing.T) {
 		assert.NotContains(t, out, "invoice")
 		assert.Equal(t, 1, strings.Count(out, editedCodeReminder))
 	}
+}
+
+func TestEditedRepositoryGivesNoExampleKey(t *testing.T) {
+	f := newHistoryFixture(t)
+	f.changeSource("LICENSE", "MIT", "BSD")
+	assert.Contains(t, f.mustLift(Options{}), "invoice")
+	f.changeSource(coreOptions, "retries", "tries")
+	assert.NotContains(t, f.mustLift(force), "invoice")
 }

@@ -46,6 +46,7 @@ func TestUpdateOfReleasedCopies(t *testing.T) {
 			})
 			t.Run("unedited", r.testUneditedEqualsAFreshCopy)
 			t.Run("headers", r.testHeadersStay)
+			t.Run("origin lines", r.testOriginLinesCanBeDeleted)
 			t.Run("edits", r.testEditsStay)
 			t.Run("download", r.testDownloadIsRecognizedByItsChecksums)
 			t.Run("random lines", r.testRandomLinesStayExactlyOnce)
@@ -125,16 +126,30 @@ func (r release) testHeadersStay(t *testing.T) {
 			f.write(name, header+text)
 		}
 		out, _ := run(f, update04) // It fails if a file has no successor.
-		assert.NotContains(t, out, headings[conflicted])
+		assert.NotContains(t, out, string(conflicted))
 		assert.NotContains(t, out, "WARNING")
 		assert.Contains(t, f.read("lock.go"), header+"// "+origin)
 		for name := range before {
 			assert.True(t, strings.HasPrefix(f.read(name), header), name)
 		}
+		for name := range before {
+			if strings.Contains(f.read(manifestFile), checksum("")+"  "+name) {
+				f.remove(name)
+			}
+		}
 		out, err := run(f, Options{Lock: "04"})
 		require.NoError(t, err)
 		assert.Contains(t, out, "is up to date")
 	}
+}
+
+func (r release) testOriginLinesCanBeDeleted(t *testing.T) {
+	f := r.copy(t, "copy", "")
+	for name, text := range f.goFiles() {
+		f.write(name, originLine.ReplaceAllString(text, "Ours."))
+	}
+	f.mustCopy(update04)
+	assert.True(t, strings.HasPrefix(f.read("lock.go"), "// Ours.\n"))
 }
 
 func (r release) testEditsStay(t *testing.T) {

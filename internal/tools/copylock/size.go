@@ -18,7 +18,7 @@ type Size struct {
 // SizeOf returns the size of a copy of the lock in dir.
 func SizeOf(r *repo.Repo, dir, with string) (Size, error) {
 	goMod := &modfile.File{Module: &modfile.Module{Mod: module.Version{Path: "shop"}}}
-	nowhere := destination{moduleRoot: r.Path("shop"), relative: "lock", goMod: goMod, copied: noCopy}
+	nowhere := destination{moduleRoot: r.Path("shop"), relative: "lock", goMod: goMod}
 	b, err := newBundle(r, lockDir(dir), nowhere, Options{With: with})
 	if err != nil {
 		return Size{}, err

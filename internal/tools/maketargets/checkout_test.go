@@ -119,8 +119,8 @@ func TestMakeTourReadsTheChapterAsOtherTargetsDo(t *testing.T) {
 func TestMakePassesTheKeyPrefixUnchanged(t *testing.T) {
 	for _, prefix := range []string{"", `a b'c"d\e{f}$g$(h)#i=; `} {
 		dest := repotest.Dir(t, gosource.Files{"go.mod": "module shop\n"})
-		out := runInCheckout(t, "make", "copy", "CH=04", "DEST="+dest, "KEY_PREFIX="+prefix)
-		assert.Contains(t, out, "Redis key "+strconv.Quote(prefix+"invoice"))
+		runInCheckout(t, "make", "copy", "CH=04", "DEST="+dest, "KEY_PREFIX="+prefix)
+		assert.Contains(t, repotest.ReadFile(t, dest+"/lock.go"), strconv.Quote(prefix)+"+name")
 	}
 }
 
