@@ -19,8 +19,9 @@ return redis.call('DEL', KEYS[1])`
 
 func withLock(ctx context.Context, rdb redis.UniversalClient, key string,
 	work func(context.Context) error) (err error) {
-	token := rand.Text()
+	var token string
 	for {
+		token = rand.Text()
 		err = rdb.Do(ctx, "SET", key, token, "NX", "PX", ttl.Milliseconds()).Err()
 		if err == nil {
 			break
@@ -47,9 +48,10 @@ func withLock(ctx context.Context, rdb redis.UniversalClient, key string,
 // withRenewedLock is the second stage. It repeats withLock, so that the page can show a diff.
 func withRenewedLock(ctx context.Context, rdb redis.UniversalClient, key string,
 	work func(context.Context) error) (err error) {
-	token := rand.Text()
+	var token string
 	var sent time.Time
 	for {
+		token = rand.Text()
 		sent = time.Now()
 		err = rdb.Do(ctx, "SET", key, token, "NX", "PX", ttl.Milliseconds()).Err()
 		if err == nil {
