@@ -1,7 +1,7 @@
 // Package naivesetnx is chapter 1: a lock that is one Redis key, created with SETNX (set if
 // it does not exist).
 //
-// It has two deliberate bugs, which chapter 2 fixes. Do not use it.
+// It has two deliberate bugs, which chapters 2 and 3 fix. Do not use it.
 //
 // Call [Do] with a lock's name. It is built on [Acquire] and [Release], which take the Redis key.
 // Do returns [ErrBusy], or its context's error, if the lock stays held.
@@ -27,7 +27,7 @@ func Acquire(ctx context.Context, rdb redis.UniversalClient, key string,
 	if err := checkTTL(ttl); err != nil {
 		return false, err
 	}
-	// rdb.Do sends exactly this command. rdb.SetNX would hide this chapter's bug.
+	// rdb.Do sends exactly this command. rdb.SetNX would also set the TTL, and hide the bug.
 	acquired, err = rdb.Do(ctx, "SETNX", key, "locked").Bool()
 	if err != nil || !acquired {
 		return false, err

@@ -19,8 +19,6 @@ return redis.call('DEL', counter)`
 // DeleteOldCounter deletes one node's counter, such as "fence:{lock:order:1}", if it is more than
 // a day behind this machine's clock. The next fence then comes from a client's clock, and is higher
 // unless that clock is a day behind this one.
-//
-// An acquire that is in progress can fail with an error.
 func DeleteOldCounter(ctx context.Context, node redis.UniversalClient,
 	counterKey string) (deleted bool, err error) {
 	if !strings.HasPrefix(counterKey, "fence:") {
