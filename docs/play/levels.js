@@ -16,7 +16,7 @@ const levels = [
    "\tif err := checkTTL(ttl); err != nil {",
    "\t\treturn false, err",
    "\t}",
-   "\t// rdb.Do sends exactly this command. rdb.SetNX would hide this chapter's bug.",
+   "\t// rdb.Do sends exactly this command. rdb.SetNX would also set the TTL, and hide the bug.",
    "\tacquired, err = rdb.Do(ctx, \"SETNX\", key, \"locked\").Bool()",
    "\tif err != nil || !acquired {",
    "\t\treturn false, err",
