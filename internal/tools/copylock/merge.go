@@ -14,7 +14,7 @@ import (
 var conflictMarker = regexp.MustCompile(`(?m)^(<<<<<<<|>>>>>>>) `)
 
 // updateLabel names an update in the markers of its conflicts.
-func updateLabel(update string) string { return "update " + checksum(update)[:8] }
+func updateLabel(update string) string { return "update with checksum " + checksum(update)[:8] }
 
 // hasConflictWith reports whether merging this update left a conflict that is still in the text.
 func hasConflictWith(text, update string) bool {
