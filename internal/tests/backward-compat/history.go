@@ -8,12 +8,13 @@ import (
 	"os/exec"
 )
 
-// releases has one commit for each format of the data in Redis. The last is the latest release.
+// releases has one commit for each format of the data in Redis, and then the latest release.
 var releases = []string{
 	"9324c4e", // the keys of locks 01 to 07, and the Guard's
 	"e31c5a0", // holder names, and a fair queue whose release reserves the key for a waiter
 	"c1459f7", // a fair queue whose release only wakes a waiter, and each lock.go's keys
 	"4683477", // large fences, and the Guard's numbered writes
+	"d46bb6d", // the latest release
 }
 
 // historyRequired reports whether missing history is a failure instead of a reason to skip.

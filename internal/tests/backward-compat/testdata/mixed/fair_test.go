@@ -18,6 +18,7 @@ import (
 	"example.com/redislock/internal/harness/sim/timeline"
 	v4fair "example.com/redislock/released/4683477/04-watchdog/fair"
 	v3fair "example.com/redislock/released/c1459f7/04-watchdog/fair"
+	v5fair "example.com/redislock/released/d46bb6d/04-watchdog/fair"
 	v2fair "example.com/redislock/released/e31c5a0/04-watchdog/fair"
 )
 
@@ -28,6 +29,7 @@ var fairVersions = map[string]opener{
 	v2:              single(v2fair.New),
 	v3:              single(v3fair.New),
 	v4:              single(v4fair.New),
+	v5:              single(v5fair.New),
 	"current":       single(fair.New),
 	v2 + "-named":   single(v2fair.New, v2fair.WithHolder(holderName)),
 	"current-named": single(fair.New, fair.WithHolder(holderName)),

@@ -16,6 +16,8 @@ import (
 	"example.com/redislock/internal/harness/testenv"
 	v4ch07 "example.com/redislock/released/4683477/07-failover-demo"
 	v4production "example.com/redislock/released/4683477/07-failover-demo/production"
+	v5ch07 "example.com/redislock/released/d46bb6d/07-failover-demo"
+	v5production "example.com/redislock/released/d46bb6d/07-failover-demo/production"
 )
 
 // An acquireFunc acquires lock 07 and returns the fence. It may leave the lock's key behind.
@@ -30,12 +32,16 @@ type issuer struct {
 var issuers = []issuer{
 	{name: "Acquire", acquire: viaAcquire(failover.Acquire)},
 	{name: v4 + " Acquire", acquire: viaAcquire(v4ch07.Acquire), ignoresClock: true},
+	{name: v5 + " Acquire", acquire: viaAcquire(v5ch07.Acquire)},
 	{name: "Do", acquire: viaDo(failover.Do)},
 	{name: v4 + " Do", acquire: viaDo(v4ch07.Do)},
+	{name: v5 + " Do", acquire: viaDo(v5ch07.Do)},
 	{name: "production", acquire: viaLocker(
 		quorum(production.New, production.WithRequestTimeout(testenv.NodeTimeout)))},
 	{name: v4 + " production", acquire: viaLocker(
 		quorum(v4production.New, v4production.WithRequestTimeout(testenv.NodeTimeout)))},
+	{name: v5 + " production", acquire: viaLocker(
+		quorum(v5production.New, v5production.WithRequestTimeout(testenv.NodeTimeout)))},
 }
 
 // After each kill -9, another issuer comes first, and then all take turns.
@@ -139,8 +145,10 @@ func TestStoragesAndGuardsShareAKey(t *testing.T) {
 	storages := map[string]guard{
 		"storage.go":       storageGo{rdb, failover.Read, failover.Write},
 		v4 + " storage.go": storageGo{rdb, v4ch07.Read, v4ch07.Write},
+		v5 + " storage.go": storageGo{rdb, v5ch07.Read, v5ch07.Write},
 		"Guard":            production.NewGuard(rdb),
 		v4 + " Guard":      v4production.NewGuard(rdb),
+		v5 + " Guard":      v5production.NewGuard(rdb),
 	}
 	requireValue := func(s guard, fence int64, want string) {
 		value, err := s.Read(ctx, lockName, fence)

@@ -19,6 +19,7 @@ import (
 	v4ch07 "example.com/redislock/released/4683477/07-failover-demo/production"
 	v1ch07 "example.com/redislock/released/9324c4e/07-failover-demo"
 	v3ch07 "example.com/redislock/released/c1459f7/07-failover-demo/production"
+	v5ch07 "example.com/redislock/released/d46bb6d/07-failover-demo/production"
 	v2ch07 "example.com/redislock/released/e31c5a0/07-failover-demo"
 )
 
@@ -197,6 +198,7 @@ func TestOldAndNewGuardsShareData(t *testing.T) {
 	t.Run(v2, func(t *testing.T) { checkGuards(t, v2ch07.NewGuard, v2ch07.ErrStale) })
 	t.Run(v3, func(t *testing.T) { checkGuards(t, v3ch07.NewGuard, v3ch07.ErrStale) })
 	t.Run(v4, func(t *testing.T) { checkGuards(t, v4ch07.NewGuard, v4ch07.ErrStale) })
+	t.Run(v5, func(t *testing.T) { checkGuards(t, v5ch07.NewGuard, v5ch07.ErrStale) })
 }
 
 func checkGuards[G guard](t *testing.T, openOld func(redis.UniversalClient) G, oldErrStale error) {

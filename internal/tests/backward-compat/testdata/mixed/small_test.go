@@ -26,6 +26,11 @@ import (
 	v3ch05 "example.com/redislock/released/c1459f7/05-reentrant"
 	v3ch06 "example.com/redislock/released/c1459f7/06-redlock"
 	v3ch07 "example.com/redislock/released/c1459f7/07-failover-demo"
+	v5ch03 "example.com/redislock/released/d46bb6d/03-safe-release"
+	v5ch04 "example.com/redislock/released/d46bb6d/04-watchdog"
+	v5ch05 "example.com/redislock/released/d46bb6d/05-reentrant"
+	v5ch06 "example.com/redislock/released/d46bb6d/06-redlock"
+	v5ch07 "example.com/redislock/released/d46bb6d/07-failover-demo"
 )
 
 type work = func(context.Context) error
@@ -57,12 +62,16 @@ func TestSmallLocksExcludeTheirReleases(t *testing.T) {
 	}{
 		"03 " + v3: {onNode(saferelease.Do), onNode(v3ch03.Do), ttl / 2},
 		"03 " + v4: {onNode(saferelease.Do), onNode(v4ch03.Do), ttl / 2},
+		"03 " + v5: {onNode(saferelease.Do), onNode(v5ch03.Do), ttl / 2},
 		"04 " + v3: {onNode(watchdog.Do), onNode(v3ch04.Do), 2 * ttl},
 		"04 " + v4: {onNode(watchdog.Do), onNode(v4ch04.Do), 2 * ttl},
+		"04 " + v5: {onNode(watchdog.Do), onNode(v5ch04.Do), 2 * ttl},
 		"05 " + v3: {onNode(reentrant.Do), onNode(v3ch05.Do), 2 * ttl},
 		"05 " + v4: {onNode(reentrant.Do), onNode(v4ch05.Do), 2 * ttl},
+		"05 " + v5: {onNode(reentrant.Do), onNode(v5ch05.Do), 2 * ttl},
 		"06 " + v3: {onQuorum(redlock.Do), onQuorum(v3ch06.Do), 2 * ttl},
 		"06 " + v4: {onQuorum(redlock.Do), onQuorum(v4ch06.Do), 2 * ttl},
+		"06 " + v5: {onQuorum(redlock.Do), onQuorum(v5ch06.Do), 2 * ttl},
 	} {
 		t.Run(name, func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
@@ -89,6 +98,7 @@ func requireWaits(w *sim.World, rdb redis.UniversalClient, holder, waiter smallD
 func TestSmallFencedLockContinuesItsReleases(t *testing.T) {
 	t.Run(v3, func(t *testing.T) { checkFencedLocks(t, v3ch07.Do, v3ch07.Write) })
 	t.Run(v4, func(t *testing.T) { checkFencedLocks(t, v4ch07.Do, v4ch07.Write) })
+	t.Run(v5, func(t *testing.T) { checkFencedLocks(t, v5ch07.Do, v5ch07.Write) })
 }
 
 // These are the types of chapter 07's Do and Write.

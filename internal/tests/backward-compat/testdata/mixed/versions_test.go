@@ -24,6 +24,12 @@ import (
 	v3ch05 "example.com/redislock/released/c1459f7/05-reentrant/production"
 	v3ch06 "example.com/redislock/released/c1459f7/06-redlock/production"
 	v3ch07 "example.com/redislock/released/c1459f7/07-failover-demo/production"
+	v5ch03 "example.com/redislock/released/d46bb6d/03-safe-release/production"
+	v5fair "example.com/redislock/released/d46bb6d/04-watchdog/fair"
+	v5ch04 "example.com/redislock/released/d46bb6d/04-watchdog/production"
+	v5ch05 "example.com/redislock/released/d46bb6d/05-reentrant/production"
+	v5ch06 "example.com/redislock/released/d46bb6d/06-redlock/production"
+	v5ch07 "example.com/redislock/released/d46bb6d/07-failover-demo/production"
 	v2ch03 "example.com/redislock/released/e31c5a0/03-safe-release"
 	v2ch04 "example.com/redislock/released/e31c5a0/04-watchdog"
 	v2fair "example.com/redislock/released/e31c5a0/04-watchdog/fair"
@@ -76,6 +82,7 @@ var lineages = []lineage{
 			{v2, single(v2ch03.New), v2ch03.ErrNotAcquired, v2ch03.ErrStolen},
 			{v3, single(v3ch03.New), v3ch03.ErrNotAcquired, v3ch03.ErrStolen},
 			{v4, single(v4ch03.New), v4ch03.ErrNotAcquired, v4ch03.ErrStolen},
+			{v5, single(v5ch03.New), v5ch03.ErrNotAcquired, v5ch03.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -92,6 +99,7 @@ var lineages = []lineage{
 			{v2, single(v2ch04.New), v2ch04.ErrNotAcquired, v2ch04.ErrStolen},
 			{v3, single(v3ch04.New), v3ch04.ErrNotAcquired, v3ch04.ErrStolen},
 			{v4, single(v4ch04.New), v4ch04.ErrNotAcquired, v4ch04.ErrStolen},
+			{v5, single(v5ch04.New), v5ch04.ErrNotAcquired, v5ch04.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -108,6 +116,7 @@ var lineages = []lineage{
 			{v2, single(v2fair.New), v2fair.ErrNotAcquired, v2fair.ErrStolen},
 			{v3, single(v3fair.New), v3fair.ErrNotAcquired, v3fair.ErrStolen},
 			{v4, single(v4fair.New), v4fair.ErrNotAcquired, v4fair.ErrStolen},
+			{v5, single(v5fair.New), v5fair.ErrNotAcquired, v5fair.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -124,6 +133,7 @@ var lineages = []lineage{
 			{v2, single(v2ch05.New), v2ch05.ErrNotAcquired, v2ch05.ErrStolen},
 			{v3, single(v3ch05.New), v3ch05.ErrNotAcquired, v3ch05.ErrStolen},
 			{v4, single(v4ch05.New), v4ch05.ErrNotAcquired, v4ch05.ErrStolen},
+			{v5, single(v5ch05.New), v5ch05.ErrNotAcquired, v5ch05.ErrStolen},
 			releasedFair,
 		},
 	},
@@ -140,6 +150,7 @@ var lineages = []lineage{
 			{v2, quorum(v2ch06.New), v2ch06.ErrNotAcquired, v2ch06.ErrStolen},
 			{v3, quorum(v3ch06.New), v3ch06.ErrNotAcquired, v3ch06.ErrStolen},
 			{v4, quorum(v4ch06.New), v4ch06.ErrNotAcquired, v4ch06.ErrStolen},
+			{v5, quorum(v5ch06.New), v5ch06.ErrNotAcquired, v5ch06.ErrStolen},
 		},
 	},
 	{
@@ -155,6 +166,7 @@ var lineages = []lineage{
 			{v2, quorum(v2ch07.New), v2ch07.ErrNotAcquired, v2ch07.ErrStolen},
 			{v3, quorum(v3ch07.New), v3ch07.ErrNotAcquired, v3ch07.ErrStolen},
 			{v4, quorum(v4ch07.New), v4ch07.ErrNotAcquired, v4ch07.ErrStolen},
+			{v5, quorum(v5ch07.New), v5ch07.ErrNotAcquired, v5ch07.ErrStolen},
 		},
 	},
 }
