@@ -26,8 +26,10 @@ type fixture struct {
 const (
 	// coreOptions has the prefix of a production lock.
 	coreOptions = "internal/lockcore/options.go"
+	// miniature is the production lock of the miniature repository.
+	miniature = "03-three/production"
 	// sourceLock is the original of the miniature's lock.go.
-	sourceLock = "03-three/production/lock.go"
+	sourceLock = miniature + "/lock.go"
 )
 
 const miniatureLock = `// Package three is a lock.

@@ -3,6 +3,7 @@ package copylock
 import (
 	"io/fs"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -18,16 +19,22 @@ func (f *fixture) steps(lock lockDir, opts Options) []func() error {
 	return p.steps()
 }
 
+func (f *fixture) breakOffBeforeTheManifest(lock lockDir, opts Options) {
+	steps := f.steps(lock, opts)
+	for _, step := range steps[:len(steps)-1] {
+		require.NoError(f.t, step())
+	}
+}
+
 // assertRepeatable breaks make lift off after each of its steps, and repeats it.
 func (f *fixture) assertRepeatable(opts Options) {
-	const lock = "03-three/production"
 	whole := f.clone()
 	_, wantErr := whole.lift(opts)
 	require.NotEqual(f.t, f.moduleFiles(), whole.moduleFiles(), wantErr)
 
-	for done := range len(f.clone().steps(lock, opts)) {
+	for done := range len(f.clone().steps(miniature, opts)) {
 		broken := f.clone()
-		for _, step := range broken.steps(lock, opts)[:done] {
+		for _, step := range broken.steps(miniature, opts)[:done] {
 			require.NoError(f.t, step())
 		}
 		_, err := broken.lift(opts)
@@ -90,6 +97,28 @@ func TestUpdateCanBeRepeatedAfterEachBrokenWrite(t *testing.T) {
 		assert.Equal(t, conflicts, err, name)
 		assert.Equal(t, want, f.moduleFiles(), name)
 	}
+}
+
+// Nothing tells whether such a file was changed before or after it got the update.
+func TestChangeAfterAnInterruptionIsRefused(t *testing.T) {
+	f := newHistoryFixture(t)
+	f.mustLift(Options{})
+	f.edit("lock.go", "100", "200")
+	f.changeSource(sourceLock, "timeout = 1", "timeout = 3")
+	f.changeSource(coreOptions, "retries = 1", "retries = 3")
+	f.breakOffBeforeTheManifest(miniature, force)
+	later := f.clone()
+
+	f.edit(coreOptions, "lockcore\n", "lockcore // Mine.\n")
+	assert.Contains(t, f.refused("lift", force), "since:\n"+fileList([]string{coreOptions}))
+	f.write(manifestFile, regexp.MustCompile(`# updating: .*options.go`).
+		ReplaceAllString(f.read(manifestFile), ""))
+	f.mustLift(force)
+	assert.Regexp(t, `(?s)// Mine.*retries = 3`, f.read(coreOptions))
+	assert.NotContains(t, f.read(manifestFile), "# updating")
+
+	f.changeSource(sourceLock, "timeout = 3", "timeout = 4")
+	assert.Contains(t, later.refused("lift", force), "since:\n  lock.go\n")
 }
 
 func TestSymbolicLinksTargetIsUntouched(t *testing.T) {

@@ -21,21 +21,6 @@ func hasConflictWith(text, update string) bool {
 	return strings.Contains(text, ">>>>>>> "+updateLabel(update))
 }
 
-// mergeOnce is like merge, but returns a text as it is if undoing and redoing the update reproduces
-// it, as after an interrupted command. A second merge could repeat lines without a conflict.
-func mergeOnce(yours, original, update string) (string, error) {
-	undone, err := merge(yours, update, original)
-	if err != nil {
-		return "", err
-	}
-	if undone != yours && !conflictMarker.MatchString(undone) {
-		if redone, err := merge(undone, original, update); err != nil || redone == yours {
-			return redone, err
-		}
-	}
-	return merge(yours, original, update)
-}
-
 // merge applies the changes from original to update to the user's text, and marks any conflicts.
 func merge(yours, original, update string) (string, error) {
 	dir, err := os.MkdirTemp("", "merge")

@@ -1,49 +1,58 @@
 package copylock
 
 import (
+	"fmt"
 	"math/rand/v2"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/tools/gosource"
 )
 
-// Files with many equal lines make git repeat some if it merges twice.
-func TestMergeOnceCanBeRepeated(t *testing.T) {
-	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("git is not installed")
+// gitsMerge returns what git makes of each file.
+func gitsMerge(t *testing.T, yours, original, update gosource.Files) gosource.Files {
+	files := gosource.Files{}
+	for name, text := range yours {
+		var err error
+		files[name], err = merge(text, withNewOrigin(original[name]), update[name])
+		require.NoError(t, err)
 	}
+	return files
+}
+
+// Among equal lines, a file can look updated when it is not, and a second merge can repeat some.
+func TestEachFileIsMergedExactlyOnce(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	with := func(lines []string, choices ...string) []string {
-		lines = slices.Clone(lines)
-		for _, line := range choices {
+	with := func(text string, added ...string) string {
+		lines := gosource.Lines(text)
+		for _, line := range added {
 			lines = slices.Insert(lines, random.IntN(len(lines)+1), line)
 		}
-		return lines
+		return strings.Join(lines, "\n") + "\n"
 	}
-	text := func(lines []string) string { return strings.Join(lines, "\n") + "\n" }
+	original, yours, update := gosource.Files{}, gosource.Files{}, gosource.Files{}
+	for i := range 100 {
+		name, common := fmt.Sprintf("monitor/%d.txt", i), with("", "a", "b", "}", "}", "}", "", "")
+		original[name], update[name] = common, with(common, "}", "", "new")
+		if i%2 == 0 {
+			original[name], update[name] = with(common, "old\n}"), common
+		}
+		yours[name] = with(original[name], "mine")
+	}
+	f := newHistoryFixture(t)
+	require.NoError(t, original.Write(f.repo.Path(monitorDir+"/..")))
+	f.commit()
+	f.mustLift(Options{With: "monitor"})
+	require.NoError(t, yours.Write(f.dest))
+	require.NoError(t, update.Write(f.repo.Path(monitorDir+"/..")))
+	want := gitsMerge(t, yours, original, update)
 
-	mergedTwice := 0
-	for range 200 {
-		lines := with(nil, "a", "b", "c", "d", "}", "}", "}", "", "", "")
-		original, yours := text(lines), text(with(lines, "mine"))
-		update := text(with(lines, "}", "", "new"))
-		want, err := merge(yours, original, update)
-		require.NoError(t, err)
-		if conflictMarker.MatchString(want) {
-			continue
-		}
-		if twice, _ := merge(want, original, update); twice != want {
-			mergedTwice++
-		}
-		for _, start := range []string{yours, want} {
-			got, err := mergeOnce(start, original, update)
-			require.NoError(t, err)
-			assert.Equal(t, want, got, "%q %q %q", yours, original, update)
-		}
-	}
-	assert.Positive(t, mergedTwice)
+	f.breakOffBeforeTheManifest(miniature, force)
+	assert.Subset(t, f.copiedFiles(), want)
+	_, _ = f.lift(force) // It fails if there are conflicts.
+	assert.Subset(t, f.copiedFiles(), want)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aymanbagabas/go-udiff"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -50,6 +51,7 @@ func TestUpdateOfReleasedCopies(t *testing.T) {
 			t.Run("edits", r.testEditsStay)
 			t.Run("download", r.testDownloadIsRecognizedByItsChecksums)
 			t.Run("random lines", r.testRandomLinesStayExactlyOnce)
+			t.Run("edits beside changes", r.testEditsBesideChangesMergeAsInGit)
 			t.Run("broken off", r.testBrokenOffBeforeTheManifest)
 		})
 	}
@@ -223,6 +225,35 @@ func (r release) testRandomLinesStayExactlyOnce(t *testing.T) {
 	}
 }
 
+// Each round edits a line beside a change, such as a deletion, in every file that has one.
+func (r release) testEditsBesideChangesMergeAsInGit(t *testing.T) {
+	old := r.copy(t, "lift", "monitor")
+	fresh := old.clone()
+	fresh.mustLift(update04)
+	original, update := old.copiedFiles(), fresh.copiedFiles()
+	random := rand.New(rand.NewPCG(2, uint64(r.number)))
+	for range 12 {
+		f, yours := old.clone(), gosource.Files{}
+		for _, name := range original.Names() {
+			text := withNewOrigin(original[name])
+			changes := udiff.Lines(text, update[name])
+			if len(changes) == 0 || update[name] == "" {
+				continue
+			}
+			change, lines := changes[random.IntN(len(changes))], gosource.Lines(text)
+			edge := []int{change.Start, change.End}[random.IntN(2)]
+			near := gosource.LineAt(text, edge) - 3 + random.IntN(4)
+			lines[min(max(near, 0), len(lines)-1)] += " // Mine."
+			yours[name] = strings.Join(lines, "\n") + "\n"
+		}
+		require.NoError(t, yours.Write(f.dest))
+		_, _ = f.lift(update04) // It fails if there are conflicts.
+		for name, want := range gitsMerge(t, yours, original, update) {
+			require.Equal(t, want, f.read(name), name)
+		}
+	}
+}
+
 // By then, no origin line of release 1 is left to name its commit.
 func (r release) testBrokenOffBeforeTheManifest(t *testing.T) {
 	f := r.copy(t, "lift", "")
@@ -234,10 +265,7 @@ func (r release) testBrokenOffBeforeTheManifest(t *testing.T) {
 	whole := f.clone()
 	whole.mustLift(update04)
 
-	steps := f.steps("04-watchdog/production", update04)
-	for _, step := range steps[:len(steps)-1] {
-		require.NoError(t, step())
-	}
+	f.breakOffBeforeTheManifest("04-watchdog/production", update04)
 	f.mustLift(update04)
 	assert.Equal(t, whole.moduleFiles(), f.moduleFiles())
 }
