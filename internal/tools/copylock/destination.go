@@ -20,6 +20,7 @@ type destination struct {
 	moduleRoot string
 	relative   string // slash-separated, from moduleRoot: "internal/lock"
 	goMod      *modfile.File
+	goModText  string // as it was read
 	copied     manifest
 }
 
@@ -41,11 +42,13 @@ func openDestination(r *repo.Repo, dir string) (destination, error) {
 	if err != nil {
 		return destination{}, err
 	}
-	goMod, err := readGoMod(filepath.Join(root, "go.mod"))
-	if err != nil {
+	d := destination{moduleRoot: root, relative: filepath.ToSlash(relative)}
+	if d.goModText, err = gosource.ReadText(d.goModPath()); err != nil {
 		return destination{}, err
 	}
-	d := destination{moduleRoot: root, relative: filepath.ToSlash(relative), goMod: goMod}
+	if d.goMod, err = parseGoMod(d.goModPath(), d.goModText); err != nil {
+		return destination{}, err
+	}
 	if err := module.CheckImportPath(d.importPath()); err != nil {
 		return destination{}, fmt.Errorf("the copy could not be imported: %w", err)
 	}
@@ -83,6 +86,8 @@ func (d destination) path(name string) string {
 	return filepath.Join(d.moduleRoot, d.relative, name)
 }
 
+func (d destination) goModPath() string { return filepath.Join(d.moduleRoot, "go.mod") }
+
 func (d destination) importPath() string {
 	return path.Join(d.goMod.Module.Mod.Path, d.relative)
 }
@@ -113,11 +118,7 @@ func (d destination) packageName() string {
 	return packageOf(files[files.Names()[0]])
 }
 
-func readGoMod(file string) (*modfile.File, error) {
-	text, err := gosource.ReadText(file)
-	if err != nil {
-		return nil, err
-	}
+func parseGoMod(file, text string) (*modfile.File, error) {
 	goMod, err := modfile.Parse(file, []byte(text), nil)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package copylock
 
 import (
+	"io"
 	"io/fs"
 	"os"
 	"regexp"
@@ -9,6 +10,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/tools/repo"
+	"example.com/redislock/internal/tools/repo/repotest"
 )
 
 // steps returns those of make lift.
@@ -119,6 +123,25 @@ func TestChangeAfterAnInterruptionIsRefused(t *testing.T) {
 
 	f.changeSource(sourceLock, "timeout = 3", "timeout = 4")
 	assert.Contains(t, later.refused("lift", force), "since:\n  lock.go\n")
+}
+
+func TestFileSavedWhileTheAncestorIsBuiltStays(t *testing.T) {
+	for _, name := range []string{"lock.go", coreOptions, "new.go", goModFile} {
+		f := newHistoryFixture(t)
+		f.mustLift(Options{})
+		f.edit("lock.go", "100", "200")
+		f.edit(goModFile, "v9.24.1", "v9.22.0")
+		f.changeSource(sourceLock, "timeout = 1", "timeout = 3")
+		f.changeSource(coreOptions, "retries = 1", "retries = 3")
+		f.addSource(miniature+"/new.go", "package three\n")
+		replaceTool(t, func(source *repo.Repo, _ string, opts Options) error {
+			f.write(name, "module saved\n")
+			return Lift(repotest.Load(t, source.Root), opts, io.Discard)
+		})
+		_, err := f.lift(force)
+		assert.ErrorContains(t, err, "saved while the command ran", name)
+		assert.Equal(t, "module saved\n", f.read(name))
+	}
 }
 
 func TestSymbolicLinksTargetIsUntouched(t *testing.T) {
