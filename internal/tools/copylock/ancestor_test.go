@@ -49,11 +49,11 @@ func (f *fixture) git(args ...string) string {
 	return strings.TrimSpace(output)
 }
 
-// commit commits all changes, and returns the commit's short hash.
+// commit commits all changes, and returns the commit's hash.
 func (f *fixture) commit() string {
 	f.git("add", ".")
 	f.git("commit", "--allow-empty", "-m", "x")
-	return f.git("rev-parse", "--short", "HEAD")
+	return f.git("rev-parse", "HEAD")
 }
 
 func (f *fixture) addSource(name, text string) {
@@ -88,10 +88,10 @@ func TestCopyRecordsItsCommit(t *testing.T) {
 	f.mustLift(Options{})
 	assert.Contains(t, f.read(manifestFile), "# release: 2\n# commit: "+head+"\n")
 
-	assert.Equal(t, unknownCommit, currentCommit(&repo.Repo{Root: f.repo.Path("03-three")}),
+	assert.Equal(t, unknownCommit, currentCommit(&repo.Repo{Root: f.repo.Path("03-three")}, miniature),
 		"a download inside another repository")
 	require.NoError(t, gosource.Files{"untracked.go": ""}.Write(f.repo.Root))
-	assert.Equal(t, head+" with changes", currentCommit(f.repo))
+	assert.Equal(t, head+" with changes", currentCommit(f.repo, miniature))
 }
 
 func TestArchiveKnowsItsCommit(t *testing.T) {
@@ -150,6 +150,44 @@ func TestCopyFromAnEditedRepositoryNeedsItsAncestor(t *testing.T) {
 	f.commit()
 	f.mustLift(Options{})
 	assert.Regexp(t, startsAgain, clean.refused("lift", force))
+}
+
+func TestCommitToTheLockThatNoRemoteHasIsAnEdit(t *testing.T) {
+	upstream := newHistoryFixture(t)
+	f := upstream.inClone()
+	f.addSource("notes.txt", "mine\n")
+	assert.Contains(t, f.clone().mustLift(Options{}), "invoice")
+
+	f.changeSource(coreOptions, "retries = 1", "retries = 2")
+	f.commit()
+	assert.NotContains(t, f.mustLift(Options{}), "invoice")
+	assert.Regexp(t, startsAgain, upstream.inClone("--depth=1").refused("lift", force))
+}
+
+func TestGitsSettingsMakeNoDifference(t *testing.T) {
+	other := newHistoryFixture(t)
+	other.addSource("other.txt", "other\n")
+	config := repotest.Dir(t, gosource.Files{
+		"git/config": "[core]\nabbrev = 6\n", "git/attributes": "options.go export-ignore\n",
+	})
+	for name, value := range map[string]string{
+		"XDG_CONFIG_HOME":      config,
+		"GIT_INDEX_FILE":       other.repo.Path(".git/index"), // Hooks get these.
+		"GIT_WORK_TREE":        other.repo.Root,
+		"GIT_OBJECT_DIRECTORY": t.TempDir(),
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newHistoryFixture(t)
+			head := f.commit()
+			t.Setenv(name, value)
+			f.mustLift(Options{})
+			assert.Contains(t, f.read(manifestFile), "# commit: "+head+"\n")
+			f.edit(coreOptions, "lockcore\n", "lockcore // Mine.\n")
+			f.changeSource(coreOptions, "retries = 1", "retries = 3")
+			f.mustLift(force)
+			assert.Regexp(t, `(?s)// Mine.*retries = 3`, f.read(coreOptions))
+		})
+	}
 }
 
 func TestWithoutHistoryOnlyAMergeIsRefused(t *testing.T) {

@@ -15,15 +15,15 @@ const (
 )
 
 // archivedCommit is filled in by git archive, and so in a ZIP download. See .gitattributes.
-var archivedCommit = "$Format:%h$"
+var archivedCommit = "$Format:%H$"
 
 var commitHash = regexp.MustCompile(`^[0-9a-f]{7,64}\b`)
 
 // currentCommit describes the state of the repository for a manifest.
-func currentCommit(r *repo.Repo) string {
-	head := r.Git("rev-parse", "--short", "HEAD")
+func currentCommit(r *repo.Repo, lock lockDir) string {
+	head := r.Git("rev-parse", "HEAD")
 	switch {
-	case head != "" && hasChanges(r, "."):
+	case head != "" && (hasChanges(r, ".") || isEdited(r, lock)):
 		return head + withChanges
 	case head != "":
 		return head
@@ -37,6 +37,15 @@ func currentCommit(r *repo.Repo) string {
 // hasChanges reports whether any of the paths has uncommitted changes, or untracked files.
 func hasChanges(r *repo.Repo, paths ...string) bool {
 	return r.Git(append([]string{"status", "--porcelain", "-unormal", "--"}, paths...)...) != ""
+}
+
+// isEdited reports whether the user has changed a lock in this repository: in the work tree, or in
+// a commit that no remote has. Without a remote, nothing tells their commits from ours.
+func isEdited(r *repo.Repo, lock lockDir) bool {
+	code := ":(glob)" + string(lock) + "/*.go" // Without glob, it also matches subdirectories.
+	own := r.Git("rev-list", "-1", "--no-merges", "HEAD", "--not", "--remotes", "--", code, repo.CoreDir)
+	hasRemote := r.Git("rev-list", "-1", "--remotes") != ""
+	return hasChanges(r, code, repo.CoreDir) || hasRemote && own != ""
 }
 
 // sharedCommit returns the newest commit that the histories of HEAD and of a manifest's commit have
@@ -55,5 +64,6 @@ func mayHaveEdits(r *repo.Repo, commit string) bool {
 	if r.Git("rev-parse", "--is-shallow-repository") != "false" {
 		return strings.HasSuffix(commit, withChanges)
 	}
-	return !strings.HasPrefix(sharedCommit(r, commit), commit)
+	isBareHash := commitHash.FindString(commit) == commit
+	return !isBareHash || !strings.HasPrefix(sharedCommit(r, commit), commit)
 }

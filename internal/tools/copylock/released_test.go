@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -30,7 +31,7 @@ type release struct {
 func TestUpdateOfReleasedCopies(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	current, realTool := repotest.Real(t), runTool
-	for number, commit := range earlyReleases {
+	for number, commit := range releaseCommits {
 		t.Run(commit, func(t *testing.T) {
 			if sharedCommit(current, commit) == "" {
 				require.NotEqual(t, "1", os.Getenv("REDISLOCK_REQUIRE_HISTORY"), "no git history")
@@ -59,13 +60,15 @@ func TestUpdateOfReleasedCopies(t *testing.T) {
 
 var shop04 = Options{Lock: "04", Package: "lock", KeyPrefix: new("shop:")}
 
-// download returns a copy that was made in a ZIP download of the release.
+// download returns a copy of the release that does not know its commit, as if git was missing.
 func (r release) download(t *testing.T, target, with string) *fixture {
 	f := newFixture(t)
 	f.repo = repotest.Real(t)
 	opts := shop04
 	opts.Dest, opts.With = f.dest, with
 	require.NoError(t, runTool(r.source, target, opts))
+	knownCommit := regexp.MustCompile(`\w+` + fromArchive)
+	f.write(manifestFile, knownCommit.ReplaceAllString(f.read(manifestFile), unknownCommit))
 	return f
 }
 

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"os/exec"
+	"slices"
 	"strings"
 )
 
@@ -18,7 +20,9 @@ func (r *Repo) Git(args ...string) string {
 
 // Archive returns the files of a commit: all of them, or those that match the git pathspecs.
 func (r *Repo) Archive(commit string, pathspecs ...string) (fs.FS, error) {
-	args := []string{"-c", "core.autocrlf=false", "archive", "--format=zip", "-0", commit}
+	// The user's own settings could convert files, or leave some out.
+	args := []string{"-c", "core.autocrlf=false", "-c", "core.attributesFile=",
+		"archive", "--format=zip", "-0", commit}
 	data, err := r.git(append(args, pathspecs...)...)
 	if err != nil {
 		return nil, err
@@ -30,9 +34,20 @@ func (r *Repo) git(args ...string) ([]byte, error) {
 	// A ZIP download may lie inside another repository, which git must not find.
 	cmd := exec.Command("git", append([]string{"--git-dir=.git"}, args...)...)
 	cmd.Dir = r.Root
+	cmd.Env = EnvOutsideHook()
 	output, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return nil, fmt.Errorf("git: %s", bytes.TrimSpace(exit.Stderr))
 	}
 	return output, err
+}
+
+// EnvOutsideHook returns the environment without the variables that point git at a repository, as
+// in that repository's hooks.
+func EnvOutsideHook() []string {
+	local, _ := exec.Command("git", "rev-parse", "--local-env-vars").Output() // Without git, none.
+	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains(strings.Fields(string(local)), name)
+	})
 }
