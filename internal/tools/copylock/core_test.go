@@ -1,6 +1,7 @@
 package copylock
 
 import (
+	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -43,9 +44,24 @@ func TestLiftCopiesOnlyTheImportedPartsOfTheCore(t *testing.T) {
 	}
 
 	f.write("internal/mine.go", "package internal\n")
-	f.mustCopy(force)
+	f.mustCopy(Options{Force: true, KeyPrefix: new(defaultPrefix)})
 	assert.NoDirExists(t, f.path(repo.CoreDir))
 	assert.FileExists(t, f.path("internal/mine.go"))
+}
+
+func TestMovedCoreIsRefused(t *testing.T) {
+	for _, dir := range []string{repo.CoreDir, repo.CoreDir + "/renewal"} {
+		f := newRealFixture(t)
+		f.mustLift(Options{Lock: "04"})
+		f.remove(suiteDir)
+		require.NoError(t, os.Rename(f.path(dir), f.path("../core")))
+		require.NoError(t, os.Mkdir(f.path(dir), os.ModePerm))
+		assert.Contains(t, f.refused("lift", update04), dir+" is no longer in DEST")
+
+		f.remove(dir)
+		require.NoError(t, os.Rename(f.path("../core"), f.path(dir)))
+		f.assertUpToDate(update04)
+	}
 }
 
 func TestCopiedCoreIsTheTestedCode(t *testing.T) {

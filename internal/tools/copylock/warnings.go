@@ -18,8 +18,8 @@ Before you deploy, see "Changing the nodes" in docs/migrating.md.
 `
 
 const lostOptionWarning = `
-WARNING: lock.go has no WithKeyPrefix. If your code passes that option, its
-keys change.
+WARNING: lock.go has no WithKeyPrefix. If your code passes that option with
+anything but your KEY_PREFIX, its keys change.
 ` + twoHolders
 
 // warnings returns "" unless the copy replaces a lock whose keys, type or nodes may differ.
@@ -34,8 +34,13 @@ func (p *plan) warnings() (text string) {
 	if before.hasQuorum() != after.hasQuorum() {
 		text += newNodesWarning
 	}
-	if before.isProduction() && !after.isProduction() {
+	if p.losesPrefixOption() {
 		text += lostOptionWarning
 	}
 	return text
+}
+
+// losesPrefixOption reports whether a lock.go replaces a production lock.
+func (p *plan) losesPrefixOption() bool {
+	return p.dest.copied.lock.isProduction() && !p.bundle.lock.isProduction()
 }

@@ -17,7 +17,7 @@ func TestNewStoredTypeWarns(t *testing.T) {
 		out, err := commands[other.command](f, Options{Lock: other.lock, Force: true})
 		require.NoError(t, err)
 		assert.Regexp(t, want, out, other)
-		out = f.mustCopy(Options{Lock: "05", Force: true})
+		out = f.mustCopy(Options{Lock: "05", Force: true, KeyPrefix: new(defaultPrefix)})
 		assert.Regexp(t, want, out, other)
 	}
 }
@@ -54,7 +54,7 @@ func TestReplacingOneNodeWithAQuorumOrBackWarns(t *testing.T) {
 	}
 }
 
-func TestOnlyLockGoInPlaceOfAProductionLockWarnsOfTheOption(t *testing.T) {
+func TestOnlyLockGoInPlaceOfAProductionLockAsksForThePrefix(t *testing.T) {
 	f := newRealFixture(t)
 	f.mustCopy(Options{KeyPrefix: new("shop:")})
 	for _, lock := range []string{"04", "03", "05", "fair"} {
@@ -62,8 +62,9 @@ func TestOnlyLockGoInPlaceOfAProductionLockWarnsOfTheOption(t *testing.T) {
 		f.assertPrefix("shop:", out)
 		assert.NotContains(t, out, "WARNING", lock)
 	}
-	out := f.mustCopy(force)
-	f.assertPrefix("shop:", out)
+	assert.Regexp(t, needsSomePrefix, f.refused("copy", force))
+	out := f.mustCopy(Options{Force: true, KeyPrefix: new("callers:")})
+	f.assertPrefix("callers:", out)
 	assert.Contains(t, out, "WARNING: lock.go has no WithKeyPrefix")
 }
 
