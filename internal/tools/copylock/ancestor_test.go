@@ -132,7 +132,7 @@ func TestEditOfTheRepositoryBeforeCopyingStays(t *testing.T) {
 			f.commit()
 
 			out := f.mustLift(force)
-			assert.Contains(t, out, listed(replaced, coreOptions)+listed(merged, "lock.go")[1:])
+			assert.Contains(t, out+"\n", listed(replaced, coreOptions)+listed(merged, "lock.go")[1:])
 			assert.Regexp(t, `(?s)backoff = 200.*timeout = 3`, f.read("lock.go"))
 			f.assertUpToDate(Options{})
 		})

@@ -1,6 +1,7 @@
 package copylock
 
 import (
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -18,7 +19,7 @@ import (
 // steps returns those of make lift.
 func (f *fixture) steps(lock lockDir, opts Options) []func() error {
 	opts.Dest = f.dest
-	p, err := newPlan(f.repo, lock, opts)
+	p, err := newPlan(f.repo, lock, opts, io.Discard)
 	require.NoError(f.t, err)
 	return p.steps()
 }
@@ -29,6 +30,9 @@ func (f *fixture) breakOffBeforeTheManifest(lock lockDir, opts Options) {
 		require.NoError(f.t, step())
 	}
 }
+
+// leftToDo drops the end of an error, which lists what this one command has changed.
+func leftToDo(err error) string { return strings.Split(fmt.Sprint(err), backOutAdvice)[0] }
 
 // assertRepeatable breaks make lift off after each of its steps, and repeats it.
 func (f *fixture) assertRepeatable(opts Options) {
@@ -42,7 +46,7 @@ func (f *fixture) assertRepeatable(opts Options) {
 			require.NoError(f.t, step())
 		}
 		_, err := broken.lift(opts)
-		assert.Equal(f.t, wantErr, err, "after %d steps", done)
+		assert.Equal(f.t, leftToDo(wantErr), leftToDo(err), "after %d steps", done)
 		assert.Equal(f.t, whole.moduleFiles(), broken.moduleFiles(), "after %d steps", done)
 	}
 }
@@ -98,7 +102,7 @@ func TestUpdateCanBeRepeatedAfterEachBrokenWrite(t *testing.T) {
 		require.NoError(t, os.RemoveAll(temporary))
 		require.NoError(t, os.WriteFile(temporary, []byte("half a fi"), 0o644))
 		_, err = f.lift(force)
-		assert.Equal(t, conflicts, err, name)
+		assert.Equal(t, leftToDo(conflicts), leftToDo(err), name)
 		assert.Equal(t, want, f.moduleFiles(), name)
 	}
 }

@@ -130,9 +130,9 @@ func (r release) testHeadersStay(t *testing.T) {
 		for name, text := range before {
 			f.write(name, header+text)
 		}
-		out, _ := run(f, update04) // It fails if a file has no successor.
-		assert.NotContains(t, out, string(conflicted))
-		assert.NotContains(t, out, "WARNING")
+		out, err := run(f, update04) // It fails if a file has no successor.
+		assert.NotContains(t, fmt.Sprint(out, err), conflictAdvice)
+		assert.NotContains(t, fmt.Sprint(out, err), "WARNING")
 		assert.Contains(t, f.read("lock.go"), header+"// "+origin)
 		for name := range before {
 			assert.True(t, strings.HasPrefix(f.read(name), header), name)
@@ -142,7 +142,7 @@ func (r release) testHeadersStay(t *testing.T) {
 				f.remove(name)
 			}
 		}
-		out, err := run(f, Options{Lock: "04"})
+		out, err = run(f, Options{Lock: "04"})
 		require.NoError(t, err)
 		assert.Contains(t, out, "is up to date")
 	}
@@ -182,9 +182,9 @@ func (r release) testEditsStay(t *testing.T) {
 	require.True(t, found)
 	after = strings.Replace(after, "{\n", "{\n"+hook, 1)
 	f.write("internal/lockcore/server.go", before+"\nfunc NewServer("+after)
-	out, _ := f.lift(update04)
+	out, err := f.lift(update04)
 	assert.Contains(t, f.read("internal/lockcore/server.go"), hook)
-	assert.Contains(t, out, editedCodeReminder)
+	assert.Contains(t, fmt.Sprint(out, err), editedCodeReminder)
 }
 
 func (r release) testDownloadIsRecognizedByItsChecksums(t *testing.T) {

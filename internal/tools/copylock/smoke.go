@@ -28,14 +28,13 @@ func (b *bundle) addSmokeTest(r *repo.Repo, dest destination) error {
 	if b.lock.hasQuorum() {
 		addr = "host1:6379,host2:6379,host3:6379"
 	}
-	b.advice += fmt.Sprintf(`Then run the smoke test against your own Redis:
+	b.smokeAdvice = fmt.Sprintf(`Then run the smoke test against your own Redis:
 
   REDIS_ADDR=%s \
     go test -v -run 'TestLock$' ./%s
 
 %s shows how to connect with a password or TLS, and which client
-options suit a lock. Before you deploy, go through the checklist in the
-locks' repository, at the end of docs/production.md.
+options suit a lock.
 `, addr, dest.relative, smokeFile)
 
 	hasWatchdog := strings.Contains(b.files["lock.go"], "func (lock *Lock) Extend(")
