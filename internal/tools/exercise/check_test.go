@@ -87,6 +87,9 @@ func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
 	if e.number == "01" {
 		assert.NotRegexp(t, "token|script|Lua", rejection[2], "chapter 01 has none of these")
 	}
+	if e.number == "02" {
+		assert.NotRegexp(t, "script|Lua", rejection[2], "scripts begin in chapter 03")
+	}
 	assert.Contains(t, unwrapped, strings.TrimSuffix(rejection[1], ".")+" ... FAILED",
 		"the list and the report must blame the same requirement")
 

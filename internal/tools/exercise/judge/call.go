@@ -3,6 +3,7 @@ package judge
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing/synctest"
@@ -59,18 +60,23 @@ const callTimeout = 10 * time.Second
 const (
 	goTrap = "If you compare Result() with 0 or 1, use Int64() instead: an int64 never " +
 		"equals an int."
-	luaTrap = "If the script returns the wrong value, check its branches: in Lua, 0 is true, and " +
-		"a nil reply from Redis becomes false."
+	luaTrap = "In Lua, a missing key or a refused SET NX gives false, not nil, and 0 is true. " +
+		"If the script returns the wrong value, check its conditions."
 )
 
 // hintIfScript waits for the call. If it has sent a script, the hints follow the likely cause.
+// List the one about Go first. It moves to the end if the call's result agrees with the script's.
 func (c *call) hintIfScript(hints ...string) *call {
 	c.within(callTimeout)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.scripts) > 0 {
-		c.trial.cause += " " + strings.Join(hints, " ")
+	if len(c.scripts) == 0 {
+		return c
 	}
+	if returnedZero := strings.HasSuffix(c.scripts[0].last.Text, "int64(0)"); c.ok != returnedZero {
+		slices.Reverse(hints)
+	}
+	c.trial.cause += " " + strings.Join(hints, " ")
 	return c
 }
 
@@ -90,12 +96,15 @@ func (c *call) reportError() {
 		(!c.trial.hideScripts && strings.Contains(message, "ERR "))
 	switch {
 	case errors.Is(c.err, redis.Nil):
-		c.trial.suspect("redis.Nil means a missing key, a refused SET NX, or a script that returns " +
-			"nil or false. Either a script takes the wrong branch or returns the wrong value, or " +
-			"the Go code must expect this reply, which is not a failure.")
+		c.trial.suspect("GET of a missing key gives redis.Nil, and so does a refused SET NX. " +
+			"That is not a failure, so check for it with errors.Is(err, redis.Nil).")
+		c.hintIfScript("A script gives redis.Nil when it returns nil or false. If yours should " +
+			"not, it takes the wrong branch or returns the wrong value.")
 		c.trial.fail("%s returned redis.Nil as an error.", c.name)
 	case strings.Contains(message, "NOSCRIPT"):
 		c.trial.suspect("EvalSha works only if Redis has cached the script. Use Eval or Script.Run.")
+	case strings.Contains(message, "near '!'"):
+		c.trial.suspect(`In Lua, write "~=" instead of "!=", and "not" instead of "!".`)
 	case fromRedis && !strings.Contains(message, outageReply):
 		c.trial.suspect("The request to Redis has a mistake, or lacks a key or an argument.")
 		c.hintIfScript("In a script, KEYS and ARGV count from 1, arguments are strings, and a nil " +

@@ -167,8 +167,8 @@ func (l lock) reportsOneError(tr *trial) {
 }
 
 func (l lock) survivesCrash(tr *trial) {
-	tr.suspect("One command creates the key and another sets its TTL. They must be one command " +
-		"or script.")
+	tr.suspect("One command creates the key and another sets its TTL. Redis must do both " +
+		"atomically.")
 	tr.a.CrashAfter(tr.faultTarget())
 	l.acquire(tr, tr.a.newHold())
 	tr.sleep(ttl + time.Second)
