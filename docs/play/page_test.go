@@ -291,6 +291,15 @@ func (p *player) testSmallScreens() {
 		require.Equal(t, []bool{false, false, false}, clipped)
 	})
 
+	p.subtest("a number stays on the line of what it belongs to", func(t *testing.T) {
+		p.resize(390, 720)
+		p.visit("#6/AatBAB")
+		oneLine := "find(%s) && getSelection().getRangeAt(0).getBoundingClientRect().height < 20"
+		for _, phrase := range []string{"→ 1", "token 2", "1 < 2", "stock: 0"} { // top to bottom
+			assert.Equal(t, "true", string(p.run(oneLine, phrase)), phrase)
+		}
+	})
+
 	p.subtest("a dead end leaves room for the timeline", func(t *testing.T) {
 		p.resize(390, 720)
 		p.visit("#2/AtB")

@@ -336,6 +336,13 @@ function drawVerdict() {
 // Removes the bar that marks the critical section.
 const withoutBar = text => text.replace(/^┃ ?/, "");
 
+// Wraps each number and what it belongs to, as in "1 < 2", "→ 1" or "TTL 30s", in a span.
+function withNumbersAttached(label) {
+  const parts = label.split(/(\d+ < \d+|\S+ \d\w*\b(?! <))/); // the matches have odd indexes
+  const nodes = parts.map((part, i) => (i % 2 ? element("span", "phrase", part) : part));
+  return element("span", "", ...nodes);
+}
+
 function timelineCell(text, column) {
   const label = withoutBar(text);
   const cell = element("td", COLUMNS[column]);
@@ -345,7 +352,7 @@ function timelineCell(text, column) {
     cell.append(element("span", "sr-only", SYMBOL_LABELS[label]), element("span", "", label));
     cell.lastChild.ariaHidden = "true";
   } else {
-    cell.append(label);
+    cell.append(withNumbersAttached(label));
   }
   return cell;
 }
