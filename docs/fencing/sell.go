@@ -13,7 +13,7 @@ import (
 
 const (
 	claimSQL = `UPDATE stock SET fence = $2 WHERE item = $1 AND fence <= $2 RETURNING amount`
-	writeSQL = `UPDATE stock SET amount = $3 WHERE item = $1 AND fence = $2`
+	sellSQL  = `UPDATE stock SET amount = amount - 1 WHERE item = $1 AND fence = $2 AND amount > 0`
 )
 
 var (
@@ -21,8 +21,7 @@ var (
 	ErrRejected = errors.New("stale or unclaimed fencing token, or no such item")
 )
 
-// Sell decrements the stock and records the order: both or neither. It acquires the lock itself,
-// because calls that shared a fence could oversell.
+// Sell decrements the stock and records the order: both or neither.
 func Sell(ctx context.Context, nodes []redis.UniversalClient, db *sql.DB,
 	item, orderID string) error {
 	const ttl = 30 * time.Second
@@ -57,7 +56,7 @@ func Sell(ctx context.Context, nodes []redis.UniversalClient, db *sql.DB,
 		if _, err := tx.ExecContext(ctx, limitPause); err != nil {
 			return err
 		}
-		result, err := tx.ExecContext(ctx, writeSQL, item, fence, amount-1)
+		result, err := tx.ExecContext(ctx, sellSQL, item, fence)
 		if err != nil {
 			return err
 		}
@@ -65,7 +64,7 @@ func Sell(ctx context.Context, nodes []redis.UniversalClient, db *sql.DB,
 		if err != nil {
 			return err
 		}
-		if rows == 0 {
+		if rows == 0 { // A later holder has claimed the row, or the item has just sold out.
 			return ErrRejected
 		}
 		const insert = `INSERT INTO orders (id, item) VALUES ($1, $2)`

@@ -148,6 +148,26 @@ func TestSell(t *testing.T) {
 		assert.NoError(t, s.sell(ctx, db, "A"), "a retry")
 		assert.Zero(t, amountOf(t, db, s.item))
 	})
+
+	t.Run("a restock without the lock stays", func(t *testing.T) {
+		s := newShop(t, db)
+		restock := func() { s.setAmount(150) }
+		require.NoError(t, s.sell(ctx, pgtest.PauseBefore(t, db, "BEGIN", restock), "A"))
+		assert.EqualValues(t, 149, amountOf(t, db, s.item))
+	})
+
+	t.Run("two sales with the same fence do not oversell", func(t *testing.T) {
+		s := newShop(t, db)
+		s.setAmount(1)
+		const ahead = "4000000000000000" // of the clock, so that the counter decides the fence
+		counter := "fence:{lock:stock:" + s.item + "}"
+		require.NoError(t, s.node.Set(counter, ahead))
+		resume := s.pauseA(ctx, pgtest.PauseBefore, "BEGIN")
+		require.NoError(t, s.node.Set(counter, ahead)) // Redis restarts from its snapshot.
+		require.NoError(t, s.sell(ctx, db, "B"))
+		assert.ErrorIs(t, resume(), fencing.ErrRejected)
+		assert.Equal(t, []string{"B"}, s.buyers())
+	})
 }
 
 // shop has one item, and its own Redis.

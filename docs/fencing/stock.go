@@ -51,6 +51,7 @@ func Write(ctx context.Context, db *sql.DB, item string, fence, amount int64) er
 		return fmt.Errorf("write %q: %w", item, err)
 	}
 	defer conn.Close()
+	const writeSQL = `UPDATE stock SET amount = $3 WHERE item = $1 AND fence = $2`
 	result, err := conn.ExecContext(ctx, writeSQL, item, fence, amount)
 	if err != nil {
 		return fmt.Errorf("write %q: %w", item, err)
