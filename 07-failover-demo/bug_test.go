@@ -62,7 +62,44 @@ func TestFix_FencingTokenRejectsStaleWrite(t *testing.T) {
 	})
 }
 
-// A second bug: if the fence is the counter alone, a Redis that has lost its data repeats it.
+// A second bug: the highest counter of one quorum can be lower than that of an earlier quorum.
+func TestBug_DivergedCountersLowerTheFence(t *testing.T) {
+	servers := divergedServers(t)
+	highestOf := func(quorum []*miniredis.Miniredis) (fence int64) {
+		for _, server := range quorum {
+			fence = max(fence, connect(t, server).Incr(t.Context(), counterKey).Val())
+		}
+		return fence
+	}
+	assert.EqualValues(t, 5, highestOf(servers[:3]), "A, on N1, N2 and N3")
+	assert.EqualValues(t, 2, highestOf(servers[2:]), "B, on N3, N4 and N5")
+}
+
+// Its fix: A's settle round stores its fence on N3, the only node that the quorums share.
+func TestFix_SettleRoundRaisesDivergedCounters(t *testing.T) {
+	servers := divergedServers(t)
+	synctest.Test(t, func(t *testing.T) {
+		up := func(n int) *redis.Client { return connect(t, servers[n-1]) }
+		down := connect(t, servers[0])
+		require.NoError(t, down.Close()) // Every command now fails.
+
+		a := acquireFence(t, []redis.UniversalClient{up(1), up(2), up(3), down, down}, "A")
+		servers[2].Del(key) // A's key expires on N3.
+		b := acquireFence(t, []redis.UniversalClient{down, down, up(3), up(4), up(5)}, "B")
+		assert.Equal(t, []int64{5, 6}, []int64{a, b})
+	})
+}
+
+// divergedServers returns five nodes. N1 has counted four attempts that the others have missed.
+func divergedServers(t *testing.T) (servers []*miniredis.Miniredis) {
+	for range 5 {
+		servers = append(servers, miniredis.RunT(t))
+	}
+	require.NoError(t, servers[0].Set(counterKey, "4"))
+	return servers
+}
+
+// A third bug: if the fence is the counter alone, a Redis that has lost its data repeats it.
 func TestBug_LostCounterRepeatsAFence(t *testing.T) {
 	server, database := miniredis.RunT(t), miniredis.RunT(t)
 	synctest.Test(t, func(t *testing.T) {
