@@ -41,7 +41,7 @@ var commands = []command{
 	{"explore", "", "find each lock's shortest unsafe interleaving", explore},
 	{"copy", copyVariables, "copy a lock.go (CH=04 DEST=../shop/lock PKG=lock)", copyLock},
 	{"lift", copyVariables, "copy a production lock instead", liftLock},
-	{"test", "", "print the go command that runs all tests", suggestTest},
+	{"test", "", "print the go command that runs the tests", suggestTest},
 	{"play", "CH", "print the go command that starts the game", suggestPlay},
 	{"run", "CH ADDRS TTL", "print the go command that holds a lock (CH=04)", suggestRun},
 	{"demo", "", "print the go command that starts the demo", suggestDemo},
