@@ -71,8 +71,10 @@ func TestBug_DivergedCountersLowerTheFence(t *testing.T) {
 		}
 		return fence
 	}
-	assert.EqualValues(t, 5, highestOf(servers[:3]), "A, on N1, N2 and N3")
-	assert.EqualValues(t, 2, highestOf(servers[2:]), "B, on N3, N4 and N5")
+	a := highestOf(servers[:3])
+	b := highestOf(servers[2:])
+	t.Logf("Without the settle round, A gets fence %d, and then B gets %d.", a, b)
+	assert.Equal(t, []int64{5, 2}, []int64{a, b})
 }
 
 // Its fix: A's settle round stores its fence on N3, the only node that the quorums share.
@@ -86,6 +88,7 @@ func TestFix_SettleRoundRaisesDivergedCounters(t *testing.T) {
 		a := acquireFence(t, []redis.UniversalClient{up(1), up(2), up(3), down, down}, "A")
 		servers[2].Del(key) // A's key expires on N3.
 		b := acquireFence(t, []redis.UniversalClient{down, down, up(3), up(4), up(5)}, "B")
+		t.Logf("With it, A gets fence %d, and then B gets %d.", a, b)
 		assert.Equal(t, []int64{5, 6}, []int64{a, b})
 	})
 }
@@ -108,6 +111,7 @@ func TestBug_LostCounterRepeatsAFence(t *testing.T) {
 		restartEmpty(server)
 		b := node.Incr(t.Context(), counterKey).Val()
 
+		t.Logf("With the counter alone, A gets fence %d, and after the restart B gets %d.", a, b)
 		assert.Equal(t, a, b)
 		assert.True(t, write(t, storage, "from B", b))
 		assert.True(t, write(t, storage, "from A", a), "the storage cannot tell A from B")
@@ -125,6 +129,7 @@ func TestFix_FenceRisesAfterALostCounter(t *testing.T) {
 		restartEmpty(server)
 		b := acquireFence(t, nodes, "B")
 
+		t.Logf("With the clock, A gets fence %d, and B gets %d.", a, b)
 		assert.Greater(t, b, a)
 		assert.True(t, write(t, storage, "from B", b))
 		assert.False(t, write(t, storage, "from A", a))
