@@ -235,10 +235,7 @@ func TestOnlyThisRepositorysHistoryIsRun(t *testing.T) {
 
 func TestFailureOfTheEarlierToolChangesNothing(t *testing.T) {
 	realTool := runTool
-	f := newHistoryFixture(t)
+	f := newOutdatedCopy(t)
 	replaceTool(t, realTool) // The miniature has no tool to run.
-	f.mustLift(Options{})
-	f.edit("lock.go", "100", "200")
-	f.changeSource(sourceLock, "timeout = 1", "timeout = 3")
 	assert.Contains(t, f.refused("lift", force), "the earlier make lift failed")
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/tools/repo"
-	"example.com/redislock/internal/tools/repo/repotest"
 )
 
 // steps returns those of make lift.
@@ -109,11 +108,7 @@ func TestUpdateCanBeRepeatedAfterEachBrokenWrite(t *testing.T) {
 
 // Nothing tells whether such a file was changed before or after it got the update.
 func TestChangeAfterAnInterruptionIsRefused(t *testing.T) {
-	f := newHistoryFixture(t)
-	f.mustLift(Options{})
-	f.edit("lock.go", "100", "200")
-	f.changeSource(sourceLock, "timeout = 1", "timeout = 3")
-	f.changeSource(coreOptions, "retries = 1", "retries = 3")
+	f := newOutdatedCopy(t)
 	f.breakOffBeforeTheManifest(miniature, force)
 	later := f.clone()
 
@@ -131,16 +126,13 @@ func TestChangeAfterAnInterruptionIsRefused(t *testing.T) {
 
 func TestFileSavedWhileTheAncestorIsBuiltStays(t *testing.T) {
 	for _, name := range []string{"lock.go", coreOptions, "new.go", goModFile} {
-		f := newHistoryFixture(t)
-		f.mustLift(Options{})
-		f.edit("lock.go", "100", "200")
+		f := newOutdatedCopy(t)
 		f.edit(goModFile, "v9.24.1", "v9.22.0")
-		f.changeSource(sourceLock, "timeout = 1", "timeout = 3")
-		f.changeSource(coreOptions, "retries = 1", "retries = 3")
 		f.addSource(miniature+"/new.go", "package three\n")
-		replaceTool(t, func(source *repo.Repo, _ string, opts Options) error {
+		tool := runTool
+		replaceTool(t, func(source *repo.Repo, target string, opts Options) error {
 			f.write(name, "module saved\n")
-			return Lift(repotest.Load(t, source.Root), opts, io.Discard)
+			return tool(source, target, opts)
 		})
 		_, err := f.lift(force)
 		assert.ErrorContains(t, err, "saved while the command ran", name)
