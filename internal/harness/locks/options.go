@@ -7,6 +7,7 @@ import "time"
 type Options struct {
 	Backoff        *Backoff
 	Holder         string
+	KeyPrefix      *string
 	Patience       time.Duration
 	MaxWait        *time.Duration
 	RenewEvery     time.Duration
@@ -22,6 +23,7 @@ type Backoff struct{ Min, Max time.Duration }
 type optionFuncs[O any] struct {
 	backoff        func(minDelay, maxDelay time.Duration) O
 	holder         func(string) O
+	keyPrefix      func(string) O
 	patience       func(time.Duration) O
 	maxWait        func(time.Duration) O
 	renewEvery     func(time.Duration) O
@@ -37,6 +39,9 @@ func (f optionFuncs[O]) convert(o Options) []O {
 	}
 	if o.Holder != "" || o.PassZeros {
 		opts = append(opts, f.holder(o.Holder))
+	}
+	if o.KeyPrefix != nil {
+		opts = append(opts, f.keyPrefix(*o.KeyPrefix))
 	}
 	if o.Patience != 0 || o.PassZeros {
 		opts = append(opts, f.patience(o.Patience))

@@ -64,10 +64,11 @@ var Production03 = Chapter{
 	Dir:   "03-safe-release",
 	Nodes: 1,
 	Open: openSingle(saferelease.New, optionFuncs[saferelease.Option]{
-		backoff:  saferelease.WithBackoff,
-		holder:   saferelease.WithHolder,
-		patience: saferelease.WithPatience,
-		maxWait:  saferelease.WithMaxWait,
+		backoff:   saferelease.WithBackoff,
+		holder:    saferelease.WithHolder,
+		keyPrefix: saferelease.WithKeyPrefix,
+		patience:  saferelease.WithPatience,
+		maxWait:   saferelease.WithMaxWait,
 	}),
 	FromContext:    adaptFromContext(saferelease.FromContext),
 	NilLocker:      adapt((*saferelease.Locker)(nil)),
@@ -88,6 +89,7 @@ var Production04 = Chapter{
 	Open: openSingle(watchdog.New, optionFuncs[watchdog.Option]{
 		backoff:        watchdog.WithBackoff,
 		holder:         watchdog.WithHolder,
+		keyPrefix:      watchdog.WithKeyPrefix,
 		patience:       watchdog.WithPatience,
 		maxWait:        watchdog.WithMaxWait,
 		renewEvery:     watchdog.WithRenewEvery,
@@ -115,6 +117,7 @@ var Fair = Chapter{
 	Open: openSingle(fair.New, optionFuncs[fair.Option]{
 		backoff:        fair.WithBackoff,
 		holder:         fair.WithHolder,
+		keyPrefix:      fair.WithKeyPrefix,
 		patience:       fair.WithPatience,
 		maxWait:        fair.WithMaxWait,
 		renewEvery:     fair.WithRenewEvery,
@@ -141,6 +144,7 @@ var Production05 = Chapter{
 	Open: openSingle(reentrant.New, optionFuncs[reentrant.Option]{
 		backoff:        reentrant.WithBackoff,
 		holder:         reentrant.WithHolder,
+		keyPrefix:      reentrant.WithKeyPrefix,
 		patience:       reentrant.WithPatience,
 		maxWait:        reentrant.WithMaxWait,
 		renewEvery:     reentrant.WithRenewEvery,
@@ -169,6 +173,7 @@ var Production06 = Chapter{
 	Open: openQuorum(redlock.New, optionFuncs[redlock.Option]{
 		backoff:        redlock.WithBackoff,
 		holder:         redlock.WithHolder,
+		keyPrefix:      redlock.WithKeyPrefix,
 		patience:       redlock.WithPatience,
 		maxWait:        redlock.WithMaxWait,
 		renewEvery:     redlock.WithRenewEvery,
@@ -196,6 +201,7 @@ var Production07 = Chapter{
 	Open: openQuorum(failover.New, optionFuncs[failover.Option]{
 		backoff:        failover.WithBackoff,
 		holder:         failover.WithHolder,
+		keyPrefix:      failover.WithKeyPrefix,
 		patience:       failover.WithPatience,
 		maxWait:        failover.WithMaxWait,
 		renewEvery:     failover.WithRenewEvery,
