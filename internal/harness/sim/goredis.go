@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"fmt"
+	"net"
 	"runtime"
 	"time"
 
@@ -63,6 +64,19 @@ func DelayReplies(m resp.Match, d time.Duration) HookFunc {
 			defer time.Sleep(d)
 		}
 		return next(ctx, cmd)
+	}
+}
+
+// WrapConns passes each connection that a client dials through wrap. The options must have a
+// Dialer, as those of a simulated client do.
+func WrapConns(o *redis.Options, wrap func(net.Conn) net.Conn) {
+	dial := o.Dialer
+	o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := dial(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		return wrap(conn), nil
 	}
 }
 

@@ -11,6 +11,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/harness/sim"
 )
 
 const (
@@ -94,14 +96,7 @@ func callAtRate(rate int, d time.Duration, f func(i int)) {
 
 // behindProxy makes each of a client's connections a proxyConn.
 func behindProxy(o *redis.Options) {
-	dial := o.Dialer
-	o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
-		conn, err := dial(ctx, network, addr)
-		if err != nil {
-			return nil, err
-		}
-		return &proxyConn{Conn: conn}, nil
-	}
+	sim.WrapConns(o, func(conn net.Conn) net.Conn { return &proxyConn{Conn: conn} })
 	o.WriteBufferSize = 8 << 10 // so that each command is one Write
 }
 

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"example.com/redislock/internal/harness/sim"
 )
 
 // redisOption changes the configuration of a go-redis client.
@@ -37,23 +39,15 @@ func fastRetries(o *redis.Options) {
 // noHealthCheck hides the socket from go-redis, as TLS does, so that it cannot detect that an idle
 // connection is dead.
 func noHealthCheck(o *redis.Options) {
-	dial := o.Dialer
-	if dial == nil {
-		dial = redis.NewDialer(&redis.Options{DialTimeout: 5 * time.Second})
+	if o.Dialer == nil {
+		o.Dialer = redis.NewDialer(&redis.Options{DialTimeout: 5 * time.Second})
 	}
-	o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
-		conn, err := dial(ctx, network, addr)
-		return struct{ net.Conn }{conn}, err
-	}
+	sim.WrapConns(o, func(conn net.Conn) net.Conn { return struct{ net.Conn }{conn} })
 }
 
 // keepaliveErrors makes a broken simulated connection fail as if TCP keepalive had closed it.
 func keepaliveErrors(o *redis.Options) {
-	dial := o.Dialer
-	o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
-		conn, err := dial(ctx, network, addr)
-		return keepaliveConn{conn}, err
-	}
+	sim.WrapConns(o, func(conn net.Conn) net.Conn { return keepaliveConn{conn} })
 }
 
 type keepaliveConn struct{ net.Conn }

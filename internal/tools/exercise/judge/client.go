@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"context"
 	"crypto/rand"
 	"fmt"
 	"net"
@@ -43,14 +42,7 @@ func newClient(w *sim.World, name string, node *sim.Node) *client {
 func (c *client) configure(opts *redis.Options) {
 	opts.ReadTimeout = -1 // A hung node blocks the solution unless it protects itself.
 	opts.PoolSize = 20    // Hung calls can fill the pool; see sim.World.AddClient.
-	dial := opts.Dialer
-	opts.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
-		conn, err := dial(ctx, network, addr)
-		if err != nil {
-			return nil, err
-		}
-		return clientConn{conn, c}, nil
-	}
+	sim.WrapConns(opts, func(conn net.Conn) net.Conn { return clientConn{conn, c} })
 }
 
 // delayReplies makes the client see each reply d after Redis has executed the command.

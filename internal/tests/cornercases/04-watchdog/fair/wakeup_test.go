@@ -128,14 +128,9 @@ type subscriptions struct {
 }
 
 func (s *subscriptions) intercept(opts *redis.Options) {
-	dial := opts.Dialer
-	opts.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
-		conn, err := dial(ctx, network, addr)
-		if err != nil {
-			return nil, err
-		}
-		return &interceptedConn{Conn: conn, subs: s}, nil
-	}
+	sim.WrapConns(opts, func(conn net.Conn) net.Conn {
+		return &interceptedConn{Conn: conn, subs: s}
+	})
 }
 
 type interceptedConn struct {
