@@ -133,6 +133,6 @@ func (r result) report(t *testing.T) {
 	}
 	readable := r.history == nil || len(r.history.Events) <= maxPrintedEvents
 	if r.failed() && readable || story.AllTimelines() {
-		timeline.PrintReport(t, r.description, r.history, "")
+		timeline.PrintReport(t, r.description, r.history)
 	}
 }

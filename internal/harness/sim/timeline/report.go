@@ -9,9 +9,9 @@ import (
 	"example.com/redislock/internal/harness/term"
 )
 
-// PrintReport writes a test's description, its timeline and its failure message to the test's
-// output. Each of the three is optional. It does not fail the test.
-func PrintReport(t *testing.T, description string, h *sim.History, failure string) {
+// PrintReport writes a test's description and its timeline to the test's output. Both are
+// optional. It does not fail the test.
+func PrintReport(t *testing.T, description string, h *sim.History) {
 	indent := 4 * (1 + strings.Count(t.Name(), "/")) // added by go test
 	width := term.Columns - indent
 
@@ -26,9 +26,6 @@ func PrintReport(t *testing.T, description string, h *sim.History, failure strin
 			out.WriteString(verdict(f, width, term.NoColour) + "\n")
 		}
 	}
-	for line := range strings.Lines(failure) {
-		out.WriteString(wrap(strings.TrimSuffix(line, "\n"), width) + "\n")
-	}
 	fmt.Fprint(t.Output(), out.String())
 }
 
@@ -39,7 +36,7 @@ func Run(t *testing.T, scenario func(w *sim.World)) *sim.History {
 	var world *sim.World
 	defer func() { // Deferred, because a failure ends the test's goroutine.
 		if world != nil && t.Failed() && !failedBefore {
-			PrintReport(t, "", world.History(), "")
+			PrintReport(t, "", world.History())
 		}
 	}()
 	return sim.Run(t, func(w *sim.World) {
@@ -55,7 +52,7 @@ func Show(t *testing.T, scenario func(w *sim.World)) *sim.History {
 	const screenRows = 50
 	h := Run(t, scenario)
 	if testing.Verbose() && !t.Failed() && len(rows(h, sim.Check(h))) < screenRows {
-		PrintReport(t, "", h, "")
+		PrintReport(t, "", h)
 	}
 	return h
 }
