@@ -34,6 +34,17 @@ func (h *History) Until(at time.Duration) *History {
 	return prefix
 }
 
+// CommandTimes returns the times at which a node executed any command.
+func (h *History) CommandTimes() []time.Duration {
+	var times []time.Duration
+	for _, e := range h.Events {
+		if e.Kind == Command {
+			times = append(times, e.At)
+		}
+	}
+	return times
+}
+
 // Times returns the times at which a node executed the command with the given reply.
 func (h *History) Times(command, reply string) []time.Duration {
 	var times []time.Duration

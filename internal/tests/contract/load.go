@@ -56,7 +56,7 @@ func loadCases(size loadSize) []testCase {
 				}
 
 				t.advanceTo(10 * time.Second)
-				times := t.commandTimes()
+				times := t.world.History().CommandTimes()
 				assert.LessOrEqual(t, len(times), size.waiters*50)
 				assert.GreaterOrEqual(t, len(times), size.waiters*20)
 				for i := range len(times) - size.burst {

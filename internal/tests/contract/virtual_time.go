@@ -4,8 +4,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"example.com/redislock/internal/harness/sim"
 )
 
 // isVirtual reports whether the case runs in the simulator, which the other methods in this file
@@ -30,17 +28,6 @@ func (t *fixture) outageBetween(start, end time.Duration) {
 	t.server.FailCommands(replyLoading)
 	t.advanceTo(end)
 	t.server.Recover()
-}
-
-// commandTimes returns when Redis received each command.
-func (t *fixture) commandTimes() []time.Duration {
-	var times []time.Duration
-	for _, e := range t.world.History().Events {
-		if e.Kind == sim.Command {
-			times = append(times, e.At)
-		}
-	}
-	return times
 }
 
 // renewalTimes returns when Redis executed each successful renewal or Extend.

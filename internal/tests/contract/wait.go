@@ -201,7 +201,7 @@ var waitCases = []testCase{
 			_, err := a.Lock(t.timeout(10*time.Second), key, ttl)
 			assertErrorIsOnly(t, err, t.ErrNotAcquired, context.DeadlineExceeded)
 
-			times := t.commandTimes()
+			times := t.world.History().CommandTimes()
 			ceiling := minBackoff
 			delaysAtMaximum := map[time.Duration]bool{}
 			for i := range len(times) - 1 {

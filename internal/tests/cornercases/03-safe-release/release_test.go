@@ -27,16 +27,6 @@ func TestConcurrentUnlocksSendOneCommand(t *testing.T) {
 		w.AdvanceTo(time.Second)
 		node.Resume()
 		wg.Wait()
-		require.Equal(w, 2, countCommands(w), "one TryLock and one Unlock")
+		require.Len(w, w.History().CommandTimes(), 2, "one TryLock and one Unlock")
 	})
-}
-
-func countCommands(w *sim.World) int {
-	count := 0
-	for _, e := range w.History().Events {
-		if e.Kind == sim.Command {
-			count++
-		}
-	}
-	return count
 }
