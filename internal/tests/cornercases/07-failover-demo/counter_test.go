@@ -12,7 +12,6 @@ import (
 
 	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/harness/sim"
-	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 // bracedNames covers the edge cases of Redis Cluster's hash tags.
@@ -72,8 +71,7 @@ func TestCounterKeyIsUniqueAndSharesLockSlot(t *testing.T) {
 // The counter survives a release, an attempt that fails between the rounds, and an expiry.
 // Covers F3 in docs/faults.md.
 func TestCounterNeverExpires(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		f := newFixture(w)
+	withFiveNodes(t, func(f *fixture) {
 		clientA, a := f.newClient("A")
 		var err error
 		clientA.Do(func() {
@@ -83,24 +81,24 @@ func TestCounterNeverExpires(t *testing.T) {
 				err = lock.Unlock(ctx)
 			}
 		})
-		require.NoError(w, err)
+		require.NoError(f, err)
 
 		clientB, b := f.newClient("B")
 		f.nodes[0].Set(counterKey, "2", noTTL) // forces a second round
 		const always = 1000
 		clientB.LoseRequest(settles, always)
 		clientB.Do(func() { _, err = b.TryLock(ctx, "order:1", ttl) })
-		require.Error(w, err)
+		require.Error(f, err)
 
-		w.AdvanceTo(time.Minute)
+		f.AdvanceTo(time.Minute)
 		clientA.Do(func() { _, err = a.TryLock(ctx, "order:1", ttl) })
-		require.NoError(w, err)
+		require.NoError(f, err)
 		clientA.Crash()
-		w.AdvanceTo(24 * time.Hour)
+		f.AdvanceTo(24 * time.Hour)
 		for i, n := range f.nodes {
-			require.Empty(w, n.Value(redisKey))
-			require.Equal(w, "4", n.Value(counterKey), "N%d", i+1)
-			require.Equal(w, sim.Forever, n.TTL(counterKey))
+			require.Empty(f, n.Value(redisKey))
+			require.Equal(f, "4", n.Value(counterKey), "N%d", i+1)
+			require.Equal(f, sim.Forever, n.TTL(counterKey))
 		}
 	})
 }

@@ -15,6 +15,7 @@ import (
 	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/harness/resp"
 	"example.com/redislock/internal/harness/sim"
+	"example.com/redislock/internal/harness/sim/timeline"
 	"example.com/redislock/internal/harness/testenv"
 )
 
@@ -39,6 +40,12 @@ type fixture struct {
 	*sim.World
 	nodes []*sim.Node
 	links []redis.UniversalClient // the newest client's connections, by node
+}
+
+// withFiveNodes runs a test in virtual time. With -v, it prints the timeline.
+func withFiveNodes(t *testing.T, test func(f *fixture)) {
+	t.Helper()
+	timeline.Show(t, func(w *sim.World) { test(newFixture(w)) })
 }
 
 func newFixture(w *sim.World) *fixture {

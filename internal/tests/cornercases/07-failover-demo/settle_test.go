@@ -22,8 +22,7 @@ import (
 // stores it there.
 func TestTokenIsWrittenBack(t *testing.T) {
 	for ahead := 1; ahead <= 2; ahead++ {
-		timeline.Show(t, func(w *sim.World) {
-			f := newFixture(w)
+		withFiveNodes(t, func(f *fixture) {
 			for _, n := range f.nodes[:ahead] {
 				n.Set(counterKey, "4", noTTL)
 			}
@@ -34,16 +33,16 @@ func TestTokenIsWrittenBack(t *testing.T) {
 					n.Crash()
 				}
 				lock, err := locker.TryLock(ctx, "order:1", ttl)
-				require.NoError(w, err)
+				require.NoError(f, err)
 				_ = lock.Unlock(ctx)
 				for _, n := range down {
 					n.Restart()
 				}
-				w.AdvanceTo(w.Now() + time.Minute)
+				f.AdvanceTo(f.Now() + time.Minute)
 				return lock.Fence()
 			}
-			require.Equal(w, int64(5), acquireWithout(a, f.nodes[3:]))
-			require.Equal(w, int64(6), acquireWithout(b, f.nodes[:2]))
+			require.Equal(f, int64(5), acquireWithout(a, f.nodes[3:]))
+			require.Equal(f, int64(6), acquireWithout(b, f.nodes[:2]))
 		})
 	}
 }
@@ -120,8 +119,7 @@ func TestSettleChecksCounter(t *testing.T) {
 }
 
 func TestSettleFailsAfterAnotherAcquisition(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		f := newFixture(w)
+	withFiveNodes(t, func(f *fixture) {
 		clientA, a := f.newClient("A")
 		_, b := f.newClient("B")
 		f.nodes[0].Set(counterKey, "4", noTTL)
@@ -132,24 +130,23 @@ func TestSettleFailsAfterAnotherAcquisition(t *testing.T) {
 			n.JumpClock(time.Minute) // A's key expires early
 		}
 		lock, errB := b.TryLock(ctx, "order:1", ttl)
-		require.NoError(w, errB)
+		require.NoError(f, errB)
 		fence := lock.Fence()
-		require.NoError(w, lock.Unlock(ctx))
+		require.NoError(f, lock.Unlock(ctx))
 		clientA.Resume()
-		w.AdvanceTo(time.Minute)
-		require.Error(w, err, "A's grants are gone")
+		f.AdvanceTo(time.Minute)
+		require.Error(f, err, "A's grants are gone")
 		lock, errB = b.TryLock(ctx, "order:1", ttl)
-		require.NoError(w, errB)
-		require.Greater(w, lock.Fence(), fence)
-		require.NoError(w, lock.Unlock(ctx))
+		require.NoError(f, errB)
+		require.Greater(f, lock.Fence(), fence)
+		require.NoError(f, lock.Unlock(ctx))
 	})
 }
 
 // N3 misses the second round, and N4 and N5 are busy. If those two counted, A would get token 5 and
 // the next holder, on N3, N4 and N5, token 2.
 func TestSettleCountsOnlyGrantingNodes(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		f := newFixture(w)
+	withFiveNodes(t, func(f *fixture) {
 		f.nodes[0].Set(counterKey, "4", noTTL)
 		f.nodes[3].Set(redisKey, "other", time.Minute)
 		f.nodes[4].Set(redisKey, "other", time.Minute)
@@ -166,42 +163,39 @@ func TestSettleCountsOnlyGrantingNodes(t *testing.T) {
 			rdb.AddHook(sim.HookFunc(hook))
 		}
 		_, err := a.TryLock(ctx, "order:1", ttl)
-		require.ErrorIs(w, err, failover.ErrNotAcquired, "only two nodes confirmed the token")
+		require.ErrorIs(f, err, failover.ErrNotAcquired, "only two nodes confirmed the token")
 	})
 }
 
 func TestSettleReachesLateGrantAfterCancel(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		f := newFixture(w)
+	withFiveNodes(t, func(f *fixture) {
 		f.nodes[0].Set(counterKey, "4", noTTL)
 		_, a := f.newClient("A", longTimeout)
 		f.links[4].AddHook(sim.Delay(time.Millisecond))
 		waitCtx, cancel := context.WithCancel(ctx)
 		lock, err := a.TryLock(waitCtx, "order:1", ttl)
 		cancel()
-		require.NoError(w, err)
-		w.AdvanceTo(time.Second)
-		require.Equal(w, "5", f.nodes[4].Value(counterKey))
-		require.NoError(w, lock.Unlock(ctx))
+		require.NoError(f, err)
+		f.AdvanceTo(time.Second)
+		require.Equal(f, "5", f.nodes[4].Value(counterKey))
+		require.NoError(f, lock.Unlock(ctx))
 	})
 }
 
 // Any granting node can confirm the token, even one that replied after the token was chosen.
 func TestLateGrantReplacesHungNode(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		f := newFixture(w)
+	withFiveNodes(t, func(f *fixture) {
 		_, a := f.newClient("A")
 		f.nodes[0].Set(counterKey, "1", noTTL)
 		f.links[2].AddHook(sim.OnRequest(settles, f.nodes[2].Hang)) // between the two rounds
 		lock, err := a.TryLock(ctx, "order:1", ttl)
-		require.NoError(w, err)
-		require.NoError(w, lock.Unlock(ctx))
+		require.NoError(f, err)
+		require.NoError(f, lock.Unlock(ctx))
 	})
 }
 
 func TestLateGrantWithHigherCounterRaisesToken(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		f := newFixture(w)
+	withFiveNodes(t, func(f *fixture) {
 		_, a := f.newClient("A")
 		f.nodes[0].Set(counterKey, "1", noTTL)
 		f.links[2].AddHook(sim.OnRequest(settles, f.nodes[2].Hang)) // between the two rounds
@@ -210,29 +204,28 @@ func TestLateGrantWithHigherCounterRaisesToken(t *testing.T) {
 			f.links[3+i].AddHook(sim.Delay(time.Millisecond))
 		}
 		lock, err := a.TryLock(ctx, "order:1", ttl)
-		require.NoError(w, err)
-		require.EqualValues(w, 5, lock.Fence())
-		require.NoError(w, lock.Unlock(ctx))
+		require.NoError(f, err)
+		require.EqualValues(f, 5, lock.Fence())
+		require.NoError(f, lock.Unlock(ctx))
 	})
 }
 
 // The first attempt equalises the counters, so the second needs only one round.
 func TestLockRetriesWhenTwoRoundsExceedTTL(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		f := newFixture(w)
+	withFiveNodes(t, func(f *fixture) {
 		_, a := f.newClient("A", failover.WithRequestTimeout(190*time.Millisecond),
 			failover.WithBackoff(time.Second, time.Second)) // the rollback ends before the retry
 		f.nodes[0].Set(counterKey, "4", noTTL)
 		for _, link := range f.links {
-			require.NoError(w, link.Ping(ctx).Err()) // connect without the delay
+			require.NoError(f, link.Ping(ctx).Err()) // connect without the delay
 			link.AddHook(sim.Delay(155 * time.Millisecond))
 		}
 		waitCtx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
 		lock, err := a.Lock(waitCtx, "order:1", 300*time.Millisecond)
-		require.NoError(w, err)
-		require.Equal(w, int64(6), lock.Fence())
-		require.NoError(w, lock.Unlock(ctx))
+		require.NoError(f, err)
+		require.Equal(f, int64(6), lock.Fence())
+		require.NoError(f, lock.Unlock(ctx))
 	})
 }
 

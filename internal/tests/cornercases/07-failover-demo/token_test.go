@@ -10,12 +10,10 @@ import (
 
 	failover "example.com/redislock/07-failover-demo/production"
 	"example.com/redislock/internal/harness/sim"
-	"example.com/redislock/internal/harness/sim/timeline"
 )
 
 func TestTokensIncreaseAcrossQuorums(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		f := newFixture(w)
+	withFiveNodes(t, func(f *fixture) {
 		_, a := f.newClient("A")
 		_, b := f.newClient("B")
 		var last int64
@@ -35,8 +33,8 @@ func TestTokensIncreaseAcrossQuorums(t *testing.T) {
 			waitCtx, cancel := context.WithTimeout(ctx, time.Minute)
 			lock, err := locker.Lock(waitCtx, "order:1", ttl)
 			cancel()
-			require.NoError(w, err)
-			require.Greater(w, lock.Fence(), last)
+			require.NoError(f, err)
+			require.Greater(f, lock.Fence(), last)
 			last = lock.Fence()
 			_ = lock.Unlock(ctx)
 			for _, n := range down {
@@ -50,24 +48,22 @@ func TestTokensIncreaseAcrossQuorums(t *testing.T) {
 // Only a new acquisition gets a new fencing token.
 // Covers F4 in docs/faults.md.
 func TestRenewalKeepsTheToken(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		f := newFixture(w)
+	withFiveNodes(t, func(f *fixture) {
 		_, a := f.newClient("A")
 		lock, err := a.TryLock(ctx, "order:1", ttl)
-		require.NoError(w, err)
+		require.NoError(f, err)
 		fence := lock.Fence()
-		require.NoError(w, lock.Extend(ctx, time.Minute))
-		w.AdvanceTo(5 * time.Minute)
-		require.NoError(w, lock.Context().Err())
-		require.Equal(w, fence, lock.Fence())
-		require.NoError(w, lock.Unlock(ctx))
+		require.NoError(f, lock.Extend(ctx, time.Minute))
+		f.AdvanceTo(5 * time.Minute)
+		require.NoError(f, lock.Context().Err())
+		require.Equal(f, fence, lock.Fence())
+		require.NoError(f, lock.Unlock(ctx))
 	})
 }
 
 // An operator might restore the counters to a wrong value.
 func TestNegativeCountersGiveUniqueTokens(t *testing.T) {
-	timeline.Show(t, func(w *sim.World) {
-		f := newFixture(w)
+	withFiveNodes(t, func(f *fixture) {
 		_, a := f.newClient("A")
 		for _, n := range f.nodes {
 			n.Set(counterKey, "-5", noTTL)
@@ -75,12 +71,12 @@ func TestNegativeCountersGiveUniqueTokens(t *testing.T) {
 		seen := map[int64]bool{}
 		for range 10 {
 			if lock, err := a.TryLock(ctx, "order:1", ttl); err == nil {
-				require.False(w, seen[lock.Fence()], "%d again", lock.Fence())
+				require.False(f, seen[lock.Fence()], "%d again", lock.Fence())
 				seen[lock.Fence()] = true
-				require.NoError(w, lock.Unlock(ctx))
+				require.NoError(f, lock.Unlock(ctx))
 			}
 		}
-		require.NotEmpty(w, seen)
+		require.NotEmpty(f, seen)
 	})
 }
 
