@@ -44,7 +44,7 @@ func seedKeys(t testing.TB, rdb redis.UniversalClient) {
 func addAuditor(t *testing.T, admin *redis.Client, permissions ...any) *redis.Client {
 	args := []any{"ACL", "SETUSER", "auditor", "on", ">" + redistest.Password, "~*"}
 	require.NoError(t, admin.Do(ctx, append(args, permissions...)...).Err())
-	return connect(t, &redis.Options{
+	return redistest.NewClient(t, &redis.Options{
 		Addr: admin.Options().Addr, Username: "auditor", Password: redistest.Password,
 	})
 }
@@ -200,7 +200,7 @@ func TestAuditNamesTheHolder(t *testing.T) {
 func TestAuditIsBounded(t *testing.T) {
 	server := miniredis.RunT(t)
 	reportPolicy(server, "noeviction")
-	rdb := connect(t, &redis.Options{Addr: server.Addr()})
+	rdb := redistest.NewClient(t, &redis.Options{Addr: server.Addr()})
 	for i := range 1000 {
 		require.NoError(t, server.Set(fmt.Sprintf("lock:%03d", i), "token"))
 	}
@@ -229,7 +229,7 @@ func TestPasswordIsNotExposed(t *testing.T) {
 	require.NoError(t, server.Client(t).ConfigSet(ctx, "requirepass", redistest.Password).Err())
 	const wrongPassword = redistest.SecretMarker
 	for _, password := range []string{redistest.Password, wrongPassword} {
-		rdb := connect(t, &redis.Options{Addr: server.Addr(), Password: password})
+		rdb := redistest.NewClient(t, &redis.Options{Addr: server.Addr(), Password: password})
 		m := monitor.New()
 		rdb.AddHook(m.Hook("redis-1"))
 		timeout := watchdog.WithRequestTimeout(requestTimeout)

@@ -63,15 +63,9 @@ var (
 	}
 )
 
-func connect(t *testing.T, opts *redis.Options) *redis.Client {
-	rdb := redis.NewClient(opts)
-	t.Cleanup(func() { _ = rdb.Close() })
-	return rdb
-}
-
 // connectInBubble returns a client of a real server, for use inside a synctest bubble.
 func connectInBubble(t *testing.T, addr string) *redis.Client {
-	return connect(t, &redis.Options{
+	return redistest.NewClient(t, &redis.Options{
 		Addr:        addr,
 		ReadTimeout: waitFor, // a socket's timeout still runs in real time
 		PoolSize:    100,     // a wait for a connection would use a timer from outside the bubble
@@ -105,7 +99,7 @@ func reportPolicy(mini *miniredis.Miniredis, policy string) {
 // newHookedRedis returns a client of a new miniredis, and the Monitor that counts its commands.
 func newHookedRedis(t *testing.T) (*monitor.Monitor, *redis.Client) {
 	m := monitor.New()
-	rdb := connect(t, &redis.Options{Addr: miniredis.RunT(t).Addr()})
+	rdb := redistest.NewClient(t, &redis.Options{Addr: miniredis.RunT(t).Addr()})
 	rdb.AddHook(m.Hook("redis"))
 	return m, rdb
 }

@@ -15,16 +15,10 @@ import (
 	"example.com/redislock/internal/harness/redistest"
 )
 
-func connectToCluster(t *testing.T, opts *redis.ClusterOptions) *redis.ClusterClient {
-	rdb := redis.NewClusterClient(opts)
-	t.Cleanup(func() { _ = rdb.Close() })
-	return rdb
-}
-
 // auditCluster audits with a new client, which first asks seed for the other nodes.
 func auditCluster(t *testing.T, seed *redistest.Server) (monitor.Report, error) {
 	opts := &redis.ClusterOptions{Addrs: []string{seed.Addr()}, DialerRetries: 1}
-	return monitor.Audit(ctx, connectToCluster(t, opts), monitor.Limits{})
+	return monitor.Audit(ctx, redistest.NewClusterClient(t, opts), monitor.Limits{})
 }
 
 // After the failover, Redis 7.0 lists the old primary as a shard without slots.
@@ -74,7 +68,7 @@ func TestAuditWithADeadPrimaryThatHasNoSlots(t *testing.T) {
 	})
 
 	t.Run("does not wait for a machine that drops packets", func(t *testing.T) {
-		rdb := connectToCluster(t, &redis.ClusterOptions{
+		rdb := redistest.NewClusterClient(t, &redis.ClusterOptions{
 			Addrs:       []string{cluster.Primary.Addr()},
 			DialTimeout: time.Hour,
 			Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -122,7 +116,8 @@ func TestOnlyTheClustersHookSeesAFailedPrimary(t *testing.T) {
 	t.Parallel()
 	cluster := redistest.StartClusterOfThree(t)
 	cluster.Fail(cluster.Primary)
-	rdb := connectToCluster(t, &redis.ClusterOptions{Addrs: []string{cluster.Target.Addr()}})
+	opts := &redis.ClusterOptions{Addrs: []string{cluster.Target.Addr()}}
+	rdb := redistest.NewClusterClient(t, opts)
 	onCluster, onNodes := monitor.New(), monitor.New()
 	rdb.AddHook(onCluster.Hook("redis"))
 	rdb.OnNewNode(func(node *redis.Client) { node.AddHook(onNodes.Hook("redis")) })

@@ -26,7 +26,7 @@ func addUser(t *testing.T, server *redistest.Server, rules ...string) {
 }
 
 func connectAsUser(t *testing.T, server *redistest.Server, database int) *redis.Client {
-	return connect(t, &redis.Options{
+	return redistest.NewClient(t, &redis.Options{
 		Addr: server.Addr(), Username: "locks", Password: redistest.Password, DB: database,
 	})
 }
@@ -54,7 +54,7 @@ func TestAuditRulesInAnotherDatabase(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
 	addUser(t, server, production.AuditRules, production.OptionRules)
-	seedKeys(t, connect(t, &redis.Options{Addr: server.Addr(), DB: 1}))
+	seedKeys(t, redistest.NewClient(t, &redis.Options{Addr: server.Addr(), DB: 1}))
 
 	report, err := monitor.Audit(ctx, connectAsUser(t, server, 1), monitor.Limits{})
 	require.NoError(t, err)

@@ -30,7 +30,8 @@ func TestFaultsOnARealServer(t *testing.T) {
 			}
 			server := redistest.Start(t)
 			// The hook sees a timeout only when go-redis gives up.
-			rdb := connect(t, &redis.Options{Addr: server.Addr(), ReadTimeout: time.Second})
+			opts := &redis.Options{Addr: server.Addr(), ReadTimeout: time.Second}
+			rdb := redistest.NewClient(t, opts)
 			m := monitor.New()
 			rdb.AddHook(m.Hook("redis"))
 			timeout := watchdog.WithRequestTimeout(3 * time.Second) // each fault uses all of it
@@ -69,7 +70,7 @@ func TestFullPoolOnARealServer(t *testing.T) {
 		"MaxActiveConns": {Addr: addr, MaxActiveConns: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			rdb := connect(t, opts)
+			rdb := redistest.NewClient(t, opts)
 			m := monitor.New()
 			rdb.AddHook(m.Hook("redis"))
 			conn := rdb.Conn()

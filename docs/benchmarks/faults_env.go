@@ -45,9 +45,7 @@ func newFaultEnv(t redistest.T, f fault, s subject) *faultEnv {
 			opts.Addr = env.proxy.Addr()
 			opts.Dialer = dialOpaque
 		}
-		rdb := redis.NewClient(opts)
-		t.Cleanup(func() { _ = rdb.Close() })
-		env.pools = append(env.pools, rdb)
+		env.pools = append(env.pools, redistest.NewClient(t, opts))
 	}
 	env.acquire = s.open(env)
 	return env

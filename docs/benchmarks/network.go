@@ -49,14 +49,12 @@ func roundTripMillis(t redistest.T, rdb redis.UniversalClient, pings int) float6
 }
 
 func (n network) connect(t redistest.T, addr string) *redis.Client {
-	rdb := redis.NewClient(&redis.Options{
+	return redistest.NewClient(t, &redis.Options{
 		Addr:                  addr,
 		Dialer:                n.dial,
 		PoolSize:              100,
 		ContextTimeoutEnabled: true, // redsync relies on it for its per-node timeout
 	})
-	t.Cleanup(func() { _ = rdb.Close() })
-	return rdb
 }
 
 func (n network) dial(ctx context.Context, protocol, addr string) (net.Conn, error) {

@@ -13,7 +13,7 @@ import (
 func startLink(t *testing.T) (*Link, *redis.Client) {
 	t.Helper()
 	link := NewLink(t, Start(t).Addr())
-	c := newClient(t, &redis.Options{Addr: link.Addr(), MaxRetries: -1})
+	c := NewClient(t, &redis.Options{Addr: link.Addr(), MaxRetries: -1})
 	require.NoError(t, c.Set(t.Context(), "k", "v", 0).Err())
 	return link, c
 }

@@ -52,7 +52,7 @@ func (p *Proxy) Client(t T, opts ...func(*redis.Options)) *redis.Client {
 	for _, opt := range opts {
 		opt(o)
 	}
-	return newClient(t, o)
+	return NewClient(t, o)
 }
 
 // LoseReply lets the server execute the request, then closes the connection without a reply.

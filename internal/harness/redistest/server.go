@@ -76,12 +76,20 @@ func (s *Server) Addr() string { return loopback(s.port) }
 
 // Client returns a new client with default options. It is closed when the test ends.
 func (s *Server) Client(t T) *redis.Client {
-	return newClient(t, &redis.Options{Addr: s.Addr(), TLSConfig: s.config.TLSConfig()})
+	return NewClient(t, &redis.Options{Addr: s.Addr(), TLSConfig: s.config.TLSConfig()})
 }
 
-func newClient(t T, opts *redis.Options) *redis.Client {
+// NewClient returns a client that is closed when the test ends.
+func NewClient(t T, opts *redis.Options) *redis.Client {
 	c := redis.NewClient(opts)
 	t.Cleanup(func() { _ = c.Close() }) // the test may have closed it already
+	return c
+}
+
+// NewClusterClient is like [NewClient], for a cluster.
+func NewClusterClient(t T, opts *redis.ClusterOptions) *redis.ClusterClient {
+	c := redis.NewClusterClient(opts)
+	t.Cleanup(func() { _ = c.Close() })
 	return c
 }
 

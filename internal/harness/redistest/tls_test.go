@@ -11,6 +11,6 @@ func TestTLSServerRejectsPlainConnections(t *testing.T) {
 	s := Config{TLS: true}.Start(t)
 	require.NoError(t, s.Client(t).Ping(t.Context()).Err())
 
-	plain := newClient(t, &redis.Options{Addr: s.Addr(), MaxRetries: -1})
+	plain := NewClient(t, &redis.Options{Addr: s.Addr(), MaxRetries: -1})
 	require.Error(t, plain.Ping(t.Context()).Err())
 }

@@ -89,8 +89,9 @@ func TestDisabledDefaultUserKeepsTheAppendOnlyData(t *testing.T) {
 	t.Parallel()
 	const users = "--user default off ~* +@all --user shop on >pw ~* +@all"
 	server := redistest.Start(t, strings.Fields(users+" --appendonly yes --appendfsync always")...)
-	rdb := redis.NewClient(&redis.Options{Addr: server.Addr(), Username: "shop", Password: "pw"})
-	t.Cleanup(func() { _ = rdb.Close() })
+	rdb := redistest.NewClient(t, &redis.Options{
+		Addr: server.Addr(), Username: "shop", Password: "pw",
+	})
 	locker := locks.Production07.New(locks.Options{RequestTimeout: waitTimeout}, rdb)
 	held, err := locker.TryLock(ctx, "order:1", time.Hour) // writes the key and the counter
 	require.NoError(t, err)

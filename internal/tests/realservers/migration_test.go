@@ -116,7 +116,6 @@ func newReentrant(rdb redis.UniversalClient) *reentrant.Locker {
 
 // newClusterClient returns a client of the cluster to which node belongs.
 func newClusterClient(t *testing.T, node *redis.Client) *redis.ClusterClient {
-	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{node.Options().Addr}})
-	t.Cleanup(func() { _ = rdb.Close() })
-	return rdb
+	opts := &redis.ClusterOptions{Addrs: []string{node.Options().Addr}}
+	return redistest.NewClusterClient(t, opts)
 }

@@ -116,8 +116,7 @@ const database = 1
 // startWithUser starts a server that has the user shop, and returns an unrestricted client.
 func startWithUser(t *testing.T, rules string) *redis.Client {
 	redistest.NeedVersion(t, "7", "the documented ACL rules")
-	admin := redis.NewClient(&redis.Options{Addr: redistest.Start(t).Addr(), DB: database})
-	t.Cleanup(func() { _ = admin.Close() })
+	admin := redistest.NewClient(t, &redis.Options{Addr: redistest.Start(t).Addr(), DB: database})
 	rules = "on >pw " + rules + " " + production.OptionRules
 	require.NoError(t, admin.ACLSetUser(ctx, "shop", strings.Fields(rules)...).Err())
 	return admin
@@ -167,10 +166,8 @@ func restrictedLocker(t *testing.T, ch locks.Chapter, admins []*redis.Client) lo
 }
 
 func restrictedClient(t *testing.T, admin *redis.Client) *redis.Client {
-	rdb := redis.NewClient(&redis.Options{
+	return redistest.NewClient(t, &redis.Options{
 		Addr: admin.Options().Addr, DB: database,
 		Username: "shop", Password: "pw", ClientName: "shop",
 	})
-	t.Cleanup(func() { _ = rdb.Close() })
-	return rdb
 }

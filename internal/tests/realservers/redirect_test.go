@@ -30,14 +30,13 @@ func TestBatchKeepsAnOldRedirect(t *testing.T) {
 	breakOnce := func() bool {
 		return !broken.Swap(true) && assert.Eventually(t, keyExists, waitTimeout, pollInterval)
 	}
-	rdb := redis.NewClusterClient(&redis.ClusterOptions{
+	rdb := redistest.NewClusterClient(t, &redis.ClusterOptions{
 		Addrs: []string{cluster.Primary.Addr()},
 		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			conn, err := new(net.Dialer).DialContext(ctx, network, addr)
 			return &redirectedConn{Conn: conn, shouldBreak: breakOnce}, err
 		},
 	})
-	t.Cleanup(func() { _ = rdb.Close() })
 
 	locker := watchdog.New(batchingClient{rdb}, watchdog.WithRequestTimeout(requestTimeout))
 	lock, err := locker.TryLock(ctx, "order:1", time.Hour)

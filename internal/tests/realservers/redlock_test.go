@@ -70,8 +70,7 @@ func TestSmallLocksTimeOutAnAsyncClient(t *testing.T) {
 	var nodes []redis.UniversalClient
 	for range 3 {
 		server := redistest.Start(t)
-		rdb := redis.NewClient(&redis.Options{Addr: server.Addr(), ReadTimeout: time.Hour})
-		t.Cleanup(func() { _ = rdb.Close() })
+		rdb := redistest.NewClient(t, &redis.Options{Addr: server.Addr(), ReadTimeout: time.Hour})
 		pipeliner, err := rdb.AsyncAutoPipeline()
 		require.NoError(t, err)
 		servers = append(servers, server)

@@ -62,13 +62,12 @@ type stallFixture struct {
 
 func newStallFixture(t *testing.T) *stallFixture {
 	server := redistest.Start(t)
-	client := redis.NewClient(&redis.Options{
+	client := redistest.NewClient(t, &redis.Options{
 		Addr:         server.Addr(),
 		ReadTimeout:  100 * time.Millisecond,
 		WriteTimeout: waitTimeout,
 		MaxRetries:   -1,
 	})
-	t.Cleanup(func() { _ = client.Close() })
 	// Connect now: a frozen server would time out the handshake, and never get the lock's command.
 	require.NoError(t, client.WithTimeout(waitTimeout).Ping(ctx).Err())
 	admin := server.Client(t).WithTimeout(waitTimeout)

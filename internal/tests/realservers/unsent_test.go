@@ -24,12 +24,11 @@ type countingClient struct {
 }
 
 func newCountingClient(t *testing.T, seed *redistest.Server) *countingClient {
-	c := &countingClient{ClusterClient: redis.NewClusterClient(&redis.ClusterOptions{
+	c := &countingClient{ClusterClient: redistest.NewClusterClient(t, &redis.ClusterOptions{
 		Addrs:                      []string{seed.Addr()},
 		MaxRedirects:               -1,        // go-redis does not retry
 		ClusterStateReloadInterval: time.Hour, // and reloads the topology only after an error
 	})}
-	t.Cleanup(func() { _ = c.Close() })
 	count := func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 		err := next(ctx, cmd)
 		if errors.Is(err, redis.ErrClusterTopologyUnhealthy) {

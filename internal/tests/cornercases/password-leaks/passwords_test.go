@@ -79,7 +79,5 @@ func connect(t *testing.T, server *miniredis.Miniredis, addr, password string) *
 	opts, err := redis.ParseURL("redis://:" + password + "@" + addr)
 	require.NoError(t, err)
 	opts.Dialer = func(context.Context, string, string) (net.Conn, error) { return server.Dial() }
-	rdb := redis.NewClient(opts)
-	t.Cleanup(func() { _ = rdb.Close() })
-	return rdb
+	return redistest.NewClient(t, opts)
 }

@@ -35,7 +35,6 @@ func TestQueueWorksOnACluster(t *testing.T) {
 
 func startCluster(t *testing.T) (*redistest.Cluster, *redis.ClusterClient) {
 	cluster := redistest.StartCluster(t)
-	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{cluster.Primary.Addr()}})
-	t.Cleanup(func() { _ = rdb.Close() })
-	return cluster, rdb
+	opts := &redis.ClusterOptions{Addrs: []string{cluster.Primary.Addr()}}
+	return cluster, redistest.NewClusterClient(t, opts)
 }

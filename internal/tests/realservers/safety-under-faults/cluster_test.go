@@ -31,8 +31,7 @@ func TestDeadClusterPrimaryNeedsASingleDial(t *testing.T) {
 		opts := &redis.ClusterOptions{Addrs: []string{c.Primary.Addr()}, MaxIdleConns: 1}
 		production.ConfigureCluster(opts)
 		edit(opts)
-		rdb := redis.NewClusterClient(opts)
-		t.Cleanup(func() { _ = rdb.Close() })
+		rdb := redistest.NewClusterClient(t, opts)
 		lease, err := watchdog.TryLock(ctx, rdb, name, ttl)
 		require.NoError(t, err)
 		return lease
