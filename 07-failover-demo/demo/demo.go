@@ -82,7 +82,7 @@ func (d *demo) runSales(ctx context.Context) []saleResult {
 		}
 		d.log.actHeader(a)
 		for _, l := range d.locks {
-			if l.nodeCount() == 0 && a.id != actNoFault {
+			if nodeCount(l) == 0 && a.id != actNoFault {
 				continue // the local mutex already fails without a fault
 			}
 			result := d.runSale(ctx, a, l)

@@ -7,6 +7,8 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"example.com/redislock/internal/harness/locks"
 )
 
 // options selects what the demo runs and how it reports.
@@ -66,7 +68,7 @@ func parseFlags(args []string, help io.Writer) (options, error) {
 }
 
 func (o *options) selectLocks(names string) error {
-	all := allLocks()
+	all := locks.All
 	if names == "" {
 		o.locks = all
 		return nil

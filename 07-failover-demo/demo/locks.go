@@ -10,22 +10,12 @@ const (
 	lockKey  = "lock:" + lockName
 )
 
-// lock is a chapter's lock as the demo deploys it.
-type lock struct {
-	locks.Chapter
-}
-
-func allLocks() []lock {
-	var all []lock
-	for _, chapter := range locks.All {
-		all = append(all, lock{chapter})
-	}
-	return all
-}
+// lock is a chapter's lock.
+type lock = locks.Chapter
 
 // findLock accepts "03", "3" or "03-safe-release".
 func findLock(name string) (lock, bool) {
-	for _, l := range allLocks() {
+	for _, l := range locks.All {
 		if l.Dir == name || l.Number() == name || l.Number() == "0"+name {
 			return l, true
 		}
@@ -34,7 +24,7 @@ func findLock(name string) (lock, bool) {
 }
 
 // nodeCount is five for the quorum locks, zero for the local mutex, and otherwise one.
-func (l lock) nodeCount() int {
+func nodeCount(l lock) int {
 	if l.Nodes > 1 {
 		return 5
 	}
@@ -42,7 +32,7 @@ func (l lock) nodeCount() int {
 }
 
 // monitorErrors omits Expired and Stolen if the lock cannot tell them apart.
-func (l lock) monitorErrors() monitor.Errors {
+func monitorErrors(l lock) monitor.Errors {
 	errs := monitor.Errors{NotAcquired: l.ErrNotAcquired, NotHeld: l.ErrNotHeld}
 	if l.ErrExpired != l.ErrNotHeld {
 		errs.Expired = l.ErrExpired

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"example.com/redislock/internal/harness/locks"
 )
 
 func TestOutputFitsATerminal(t *testing.T) {
@@ -19,14 +21,14 @@ func TestOutputFitsATerminal(t *testing.T) {
 	var res results
 	for _, a := range acts {
 		log.actHeader(a)
-		for _, l := range allLocks() {
+		for _, l := range locks.All {
 			r := saleResult{Act: a.id, Lock: l.Dir, saleStats: widest, Duration: long}
 			log.saleRow(r)
 			res.Sales = append(res.Sales, r)
 		}
 	}
 	log.waitTable([]waitResult{{waitCase: stalePromotion, Median: long}})
-	log.summary(res.Sales, options{acts: acts, locks: allLocks(), embedded: true})
+	log.summary(res.Sales, options{acts: acts, locks: locks.All, embedded: true})
 	log.linef("%v", res.check())
 
 	_, err := parseFlags([]string{"-help"}, narrowTerminal{t})

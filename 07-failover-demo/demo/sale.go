@@ -94,7 +94,7 @@ func (s *sale) startServers(ctx context.Context) (workerConfig, error) {
 		return workerConfig{}, fmt.Errorf("stock the shop: %w", err)
 	}
 
-	standalone := s.lock.nodeCount()
+	standalone := nodeCount(s.lock)
 	if s.act.sentinel {
 		s.group = redistest.StartGroup(s.scope)
 		config.MasterName = s.group.Options().MasterName

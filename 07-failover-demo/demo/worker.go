@@ -106,7 +106,7 @@ func (w *worker) connect(ctx context.Context) error {
 	registry.MustRegister(m)
 
 	w.lock = l
-	w.locker = monitor.Wrap(m, lockName, locker, l.monitorErrors())
+	w.locker = monitor.Wrap(m, lockName, locker, monitorErrors(l))
 	w.metrics = registry
 	w.shop = newShop(redis.NewClient(&redis.Options{Addr: w.ShopAddr}), l)
 	return nil
