@@ -88,10 +88,10 @@ func TestCopyRecordsItsCommit(t *testing.T) {
 	f.mustLift(Options{})
 	assert.Contains(t, f.read(manifestFile), "# release: 2\n# commit: "+head+"\n")
 
-	assert.Equal(t, unknownCommit, currentCommit(&repo.Repo{Root: f.repo.Path("03-three")}, miniature),
+	assert.Equal(t, unknownCommit, currentCommit(&repo.Repo{Root: f.repo.Path("03-three")}, false),
 		"a download inside another repository")
 	require.NoError(t, gosource.Files{"untracked.go": ""}.Write(f.repo.Root))
-	assert.Equal(t, head+" with changes", currentCommit(f.repo, miniature))
+	assert.Equal(t, head+" with changes", currentCommit(f.repo, false))
 }
 
 func TestArchiveKnowsItsCommit(t *testing.T) {
@@ -154,8 +154,10 @@ func TestCopyFromAnEditedRepositoryNeedsItsAncestor(t *testing.T) {
 
 func TestCommitToTheLockThatNoRemoteHasIsAnEdit(t *testing.T) {
 	upstream := newHistoryFixture(t)
-	f := upstream.inClone()
-	f.addSource("notes.txt", "mine\n")
+	f := upstream.inClone("--depth=1")
+	upstream.addSource("news.txt", "theirs\n")
+	f.git("fetch", "--depth=1") // Now no remote has HEAD.
+	f.addSource(miniature+"/scenarios_test.go", "package three_test // Not copied.\n")
 	assert.Contains(t, f.clone().mustLift(Options{}), "invoice")
 
 	f.changeSource(coreOptions, "retries = 1", "retries = 2")

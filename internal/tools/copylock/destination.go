@@ -20,8 +20,8 @@ type destination struct {
 	moduleRoot string
 	relative   string // slash-separated, from moduleRoot: "internal/lock"
 	goMod      *modfile.File
-	goModText  string // as it was read
 	copied     manifest
+	records    string // the result of readRecords, from before they were parsed
 }
 
 func openDestination(r *repo.Repo, dir string) (destination, error) {
@@ -43,10 +43,8 @@ func openDestination(r *repo.Repo, dir string) (destination, error) {
 		return destination{}, err
 	}
 	d := destination{moduleRoot: root, relative: filepath.ToSlash(relative)}
-	if d.goModText, err = gosource.ReadText(d.goModPath()); err != nil {
-		return destination{}, err
-	}
-	if d.goMod, err = parseGoMod(d.goModPath(), d.goModText); err != nil {
+	d.records = d.readRecords()
+	if d.goMod, err = readGoMod(d.goModPath()); err != nil {
 		return destination{}, err
 	}
 	if err := module.CheckImportPath(d.importPath()); err != nil {
@@ -88,6 +86,13 @@ func (d destination) path(name string) string {
 
 func (d destination) goModPath() string { return filepath.Join(d.moduleRoot, "go.mod") }
 
+// readRecords returns the text of go.mod and of any manifest, to tell whether either has changed.
+func (d destination) readRecords() string {
+	goMod, _ := gosource.ReadText(d.goModPath())
+	sums, _ := gosource.ReadText(d.path(manifestFile))
+	return goMod + sums
+}
+
 func (d destination) importPath() string {
 	return path.Join(d.goMod.Module.Mod.Path, d.relative)
 }
@@ -118,7 +123,11 @@ func (d destination) packageName() string {
 	return packageOf(files[files.Names()[0]])
 }
 
-func parseGoMod(file, text string) (*modfile.File, error) {
+func readGoMod(file string) (*modfile.File, error) {
+	text, err := gosource.ReadText(file)
+	if err != nil {
+		return nil, err
+	}
 	goMod, err := modfile.Parse(file, []byte(text), nil)
 	if err != nil {
 		return nil, err

@@ -20,10 +20,10 @@ var archivedCommit = "$Format:%H$"
 var commitHash = regexp.MustCompile(`^[0-9a-f]{7,64}\b`)
 
 // currentCommit describes the state of the repository for a manifest.
-func currentCommit(r *repo.Repo, lock lockDir) string {
+func currentCommit(r *repo.Repo, editedLock bool) string {
 	head := r.Git("rev-parse", "HEAD")
 	switch {
-	case head != "" && (hasChanges(r, ".") || isEdited(r, lock)):
+	case head != "" && (editedLock || hasChanges(r, ".")):
 		return head + withChanges
 	case head != "":
 		return head
@@ -39,13 +39,13 @@ func hasChanges(r *repo.Repo, paths ...string) bool {
 	return r.Git(append([]string{"status", "--porcelain", "-unormal", "--"}, paths...)...) != ""
 }
 
-// isEdited reports whether the user has changed a lock in this repository: in the work tree, or in
-// a commit that no remote has. Without a remote, nothing tells their commits from ours.
-func isEdited(r *repo.Repo, lock lockDir) bool {
-	code := ":(glob)" + string(lock) + "/*.go" // Without glob, it also matches subdirectories.
-	own := r.Git("rev-list", "-1", "--no-merges", "HEAD", "--not", "--remotes", "--", code, repo.CoreDir)
+// isEdited reports whether the user has changed any of the paths: in the work tree, or in a commit
+// that no remote has. Without a remote, nothing tells their commits from ours.
+func isEdited(r *repo.Repo, paths []string) bool {
+	// The oldest commit of a shallow clone has no parent, and seems to add every file.
+	own := strings.Fields("rev-list -1 --no-merges --min-parents=1 HEAD --not --remotes --")
 	hasRemote := r.Git("rev-list", "-1", "--remotes") != ""
-	return hasChanges(r, code, repo.CoreDir) || hasRemote && own != ""
+	return hasChanges(r, paths...) || hasRemote && r.Git(append(own, paths...)...) != ""
 }
 
 // sharedCommit returns the newest commit that the histories of HEAD and of a manifest's commit have

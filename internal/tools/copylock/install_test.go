@@ -125,7 +125,7 @@ func TestChangeAfterAnInterruptionIsRefused(t *testing.T) {
 }
 
 func TestFileSavedWhileTheAncestorIsBuiltStays(t *testing.T) {
-	for _, name := range []string{"lock.go", coreOptions, "new.go", goModFile} {
+	for _, name := range []string{"lock.go", coreOptions, "new.go", goModFile, manifestFile} {
 		f := newOutdatedCopy(t)
 		f.edit(goModFile, "v9.24.1", "v9.22.0")
 		f.addSource(miniature+"/new.go", "package three\n")

@@ -13,12 +13,6 @@ import (
 
 var conflictMarker = regexp.MustCompile(`(?m)^(<{7}|\|{7}|>{7}) `)
 
-// hasMarkers reports whether any marker of a conflict is left. Markdown has its own "=======".
-func hasMarkers(name, text string) bool {
-	hasSeparator := strings.Contains(text, "\n=======\n") && filepath.Ext(name) != ".md"
-	return hasSeparator || conflictMarker.MatchString(text)
-}
-
 // updateLabel names an update in the markers of its conflicts.
 func updateLabel(update string) string { return "update with checksum " + checksum(update)[:8] }
 

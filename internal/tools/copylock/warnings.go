@@ -1,5 +1,7 @@
 package copylock
 
+import "fmt"
+
 const twoHolders = `With different keys, an old and a new process can both acquire the same lock.
 To change keys safely, see "Changing the key" in docs/migrating.md.
 `
@@ -18,8 +20,8 @@ Before you deploy, see "Changing the nodes" in docs/migrating.md.
 `
 
 const lostOptionWarning = `
-WARNING: lock.go has no WithKeyPrefix. If your code passes that option with
-anything but your KEY_PREFIX, its keys change.
+WARNING: lock.go has no WithKeyPrefix. The keys change unless KEY_PREFIX is what
+your code passes to that option, or else %q.
 ` + twoHolders
 
 // warnings returns "" unless the copy replaces a lock whose keys, type or nodes may differ.
@@ -35,7 +37,7 @@ func (p *plan) warnings() (text string) {
 		text += newNodesWarning
 	}
 	if p.losesPrefixOption() {
-		text += lostOptionWarning
+		text += fmt.Sprintf(lostOptionWarning, p.dest.copied.prefix)
 	}
 	return text
 }

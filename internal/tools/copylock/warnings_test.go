@@ -65,7 +65,7 @@ func TestOnlyLockGoInPlaceOfAProductionLockAsksForThePrefix(t *testing.T) {
 	assert.Regexp(t, needsSomePrefix, f.refused("copy", force))
 	out := f.mustCopy(Options{Force: true, KeyPrefix: new("callers:")})
 	f.assertPrefix("callers:", out)
-	assert.Contains(t, out, "WARNING: lock.go has no WithKeyPrefix")
+	assert.Regexp(t, `(?s)WARNING: lock.go has no WithKeyPrefix.*or else "shop:"`, out)
 }
 
 func TestAnotherLockNeedsAnUneditedCopy(t *testing.T) {
