@@ -249,6 +249,9 @@ func (r release) testEditsBesideChangesMergeAsInGit(t *testing.T) {
 			lines[min(max(near, 0), len(lines)-1)] += " // Mine."
 			yours[name] = strings.Join(lines, "\n") + "\n"
 		}
+		if len(yours) == 0 {
+			t.Skip("the lock has not changed since this release")
+		}
 		require.NoError(t, yours.Write(f.dest))
 		_, _ = f.lift(update04) // It fails if there are conflicts.
 		for name, want := range gitsMerge(t, yours, original, update) {
