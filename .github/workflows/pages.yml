@@ -1,4 +1,5 @@
 # Publishes the game in docs/play as a page, because GitHub shows HTML files as source.
+# In a fork, first set the source to GitHub Actions, under Settings, Pages.
 name: pages
 on:
   push:
