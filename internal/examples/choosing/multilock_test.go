@@ -53,10 +53,9 @@ func TestSeveralLocksOrNone(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			history := timeline.Run(t, func(w *sim.World) {
-				node := w.AddNode("N1")
-				client := w.AddClient("A", node)
-				n2, n3 := client.Connect(w.AddNode("N2")), client.Connect(w.AddNode("N3"))
-				do := chapter.New(locks.Options{}, client.Redis(), n2, n3).Do
+				node := w.AddNodes(3)[0]
+				_, rdbs := w.AddQuorumClient("A")
+				do := chapter.New(locks.Options{}, rdbs...).Do
 				keys := []string{"c", "a", "b", "a"}
 				runs := 0
 				work := func(context.Context) error {

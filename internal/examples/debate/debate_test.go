@@ -2,7 +2,6 @@ package debate
 
 import (
 	"context"
-	"fmt"
 	"testing"
 	"time"
 
@@ -100,10 +99,8 @@ func TestConditionalStoresRejectStaleWrite(t *testing.T) {
 
 // setUp creates five independent nodes and two clients.
 func setUp(w *sim.World) (nodes []*sim.Node, a, b *client) {
-	for i := range 5 {
-		nodes = append(nodes, w.AddNode(fmt.Sprintf("N%d", i+1)))
-	}
-	return nodes, newClient(w, "A", nodes), newClient(w, "B", nodes)
+	nodes = w.AddNodes(5)
+	return nodes, newClient(w, "A"), newClient(w, "B")
 }
 
 // client is a process connected to every node. It uses its name as its token.
@@ -113,14 +110,10 @@ type client struct {
 	validity time.Duration // result of the last acquire
 }
 
-func newClient(w *sim.World, name string, nodes []*sim.Node) *client {
+func newClient(w *sim.World, name string) *client {
 	noRetries := func(o *redis.Options) { o.MaxRetries = -1 }
-	c := &client{Client: w.AddClient(name, nodes[0], noRetries)}
-	c.conns = append(c.conns, c.Redis())
-	for _, node := range nodes[1:] {
-		c.conns = append(c.conns, c.Connect(node, noRetries))
-	}
-	return c
+	c, conns := w.AddQuorumClient(name, noRetries)
+	return &client{Client: c, conns: conns}
 }
 
 func (c *client) acquire() {

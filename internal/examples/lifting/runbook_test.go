@@ -126,11 +126,8 @@ func forEachLockFrom(t *testing.T, first locks.Chapter, test func(*service)) {
 		}
 		t.Run(ch.Name(), func(t *testing.T) {
 			timeline.Run(t, func(w *sim.World) {
-				client := w.AddClient("A", w.AddNode("N1"))
-				rdbs := []redis.UniversalClient{client.Redis()}
-				for _, name := range []string{"N1", "N2", "N3"}[1:ch.Nodes] {
-					rdbs = append(rdbs, client.Connect(w.AddNode(name)))
-				}
+				w.AddNodes(ch.Nodes)
+				_, rdbs := w.AddQuorumClient("A")
 				options := locks.Options{MaxWait: new(time.Second), MaxHold: time.Minute}
 				test(&service{w, ch, ch.New(options, rdbs...), search})
 				w.AdvanceTo(w.Now() + time.Minute) // until the background releases have ended

@@ -2,7 +2,6 @@ package spotthebug
 
 import (
 	"context"
-	"fmt"
 	"testing"
 	"time"
 
@@ -58,10 +57,8 @@ func withFiveNodes(t *testing.T, readTimeout time.Duration,
 	steps func(w *sim.World, nodes []*sim.Node, a, b *client)) {
 	t.Helper()
 	timeline.Show(t, func(w *sim.World) {
-		for i := range 5 {
-			w.AddNode(fmt.Sprint("N", i+1))
-		}
-		steps(w, w.Nodes(), newClient(w, "A", readTimeout), newClient(w, "B", readTimeout))
+		nodes := w.AddNodes(5)
+		steps(w, nodes, newClient(w, "A", readTimeout), newClient(w, "B", readTimeout))
 	})
 }
 

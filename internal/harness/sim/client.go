@@ -58,6 +58,19 @@ func (w *World) AddClient(name string, n *Node, opts ...func(*redis.Options)) *C
 	return c
 }
 
+// AddQuorumClient is like AddClient, but connects to every node. It also returns the go-redis
+// clients, in the order of the nodes.
+func (w *World) AddQuorumClient(
+	name string, opts ...func(*redis.Options),
+) (*Client, []redis.UniversalClient) {
+	c := w.AddClient(name, w.nodes[0], opts...)
+	rdbs := []redis.UniversalClient{c.Redis()}
+	for _, n := range w.nodes[1:] {
+		rdbs = append(rdbs, c.Connect(n, opts...))
+	}
+	return c, rdbs
+}
+
 // Connect gives the process another go-redis client, connected to n.
 func (c *Client) Connect(n *Node, opts ...func(*redis.Options)) redis.UniversalClient {
 	options := &redis.Options{

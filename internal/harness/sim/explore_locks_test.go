@@ -151,16 +151,10 @@ func quorumPlanWithTTL(keyTTL time.Duration, clients string, nodes, quorum int) 
 	return Plan{
 		TTL: ttl, MaxSchedules: exhaustive,
 		Setup: func(w *World) []Process {
-			for i := range nodes {
-				w.AddNode("N" + string(rune('1'+i)))
-			}
+			w.AddNodes(nodes)
 			var processes []Process
 			for i, name := range strings.Split(clients, "") {
-				c := w.AddClient(name, w.Nodes()[0], noRetries)
-				rdbs := []redis.UniversalClient{c.Redis()}
-				for _, n := range w.Nodes()[1:] {
-					rdbs = append(rdbs, c.Connect(n, noRetries))
-				}
+				c, rdbs := w.AddQuorumClient(name, noRetries)
 				processes = append(processes, Process{Client: c, Run: func() {
 					until := w.Now() + keyTTL
 					if collectVotes(rdbs, tokenOf(i), keyTTL) < quorum {

@@ -3,6 +3,7 @@ package sim
 import (
 	"bufio"
 	"cmp"
+	"fmt"
 	"io"
 	"time"
 
@@ -41,6 +42,15 @@ func (w *World) AddNode(name string) *Node {
 	n.index = len(w.nodes)
 	w.nodes = append(w.nodes, n)
 	return n
+}
+
+// AddNodes adds independent Redis servers named N1, N2 and so on.
+func (w *World) AddNodes(count int) []*Node {
+	nodes := make([]*Node, count)
+	for i := range nodes {
+		nodes[i] = w.AddNode(fmt.Sprintf("N%d", i+1))
+	}
+	return nodes
 }
 
 // Keys returns the node's keys, sorted.

@@ -6,8 +6,6 @@ import (
 	"math"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"example.com/redislock/internal/harness/locks"
 	"example.com/redislock/internal/harness/resp"
 	"example.com/redislock/internal/harness/sim"
@@ -54,11 +52,7 @@ func (s *Stage) At(second float64) *Stage {
 
 // Actor adds a client process with its own connections and its own Locker.
 func (s *Stage) Actor(name string) *Actor {
-	client := s.AddClient(name, s.Redis)
-	nodes := []redis.UniversalClient{client.Redis()}
-	for _, node := range s.Nodes()[1:] {
-		nodes = append(nodes, client.Connect(node))
-	}
+	client, nodes := s.AddQuorumClient(name)
 	ctx := context.Background()
 	if s.chapter.WithOwner != nil {
 		ctx = s.chapter.WithOwner(ctx)

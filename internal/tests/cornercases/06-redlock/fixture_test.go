@@ -52,11 +52,7 @@ type fixture struct {
 func withNodes(t *testing.T, nodes int, test func(f *fixture)) *sim.History {
 	t.Helper()
 	return timeline.Run(t, func(w *sim.World) {
-		f := &fixture{World: w, start: time.Now()}
-		for i := range nodes {
-			f.nodes = append(f.nodes, w.AddNode(fmt.Sprintf("N%d", i+1)))
-		}
-		test(f)
+		test(&fixture{World: w, start: time.Now(), nodes: w.AddNodes(nodes)})
 	})
 }
 

@@ -4,7 +4,6 @@ package failover_test
 
 import (
 	"context"
-	"fmt"
 	"testing"
 	"time"
 
@@ -49,21 +48,13 @@ func withFiveNodes(t *testing.T, test func(f *fixture)) {
 }
 
 func newFixture(w *sim.World) *fixture {
-	f := &fixture{World: w}
-	for i := range 5 {
-		f.nodes = append(f.nodes, w.AddNode(fmt.Sprintf("N%d", i+1)))
-	}
-	return f
+	return &fixture{World: w, nodes: w.AddNodes(5)}
 }
 
 // connect connects a client to every node and replaces f.links with its connections.
 func (f *fixture) connect(name string) *sim.Client {
-	client := f.AddClient(name, f.nodes[0])
-	all := []redis.UniversalClient{client.Redis()}
-	for _, n := range f.nodes[1:] {
-		all = append(all, client.Connect(n))
-	}
-	f.links = all
+	client, links := f.AddQuorumClient(name)
+	f.links = links
 	return client
 }
 

@@ -69,9 +69,7 @@ func forEach(t *testing.T, chapters []locks.Chapter, test func(*fixture), opts .
 
 func newFixture(w *sim.World, ch locks.Chapter, opts []option) *fixture {
 	f := &fixture{World: w, chapter: ch}
-	for _, nodeName := range []string{"N1", "N2", "N3"}[:ch.Nodes] {
-		w.AddNode(nodeName)
-	}
+	w.AddNodes(ch.Nodes)
 	opts = slices.Concat([]option{defaultBackoff, f.wrapDialer}, opts)
 	f.a, f.rdbs = f.connect("A", opts...)
 	f.Locker = ch.New(locks.Options{}, f.rdbs...)
@@ -91,11 +89,7 @@ func (f *fixture) connect(process string, opts ...option) (*sim.Client, []redis.
 	}
 	opts = append(opts, moveDialerToHook)
 
-	client := f.AddClient(process, f.Nodes()[0], opts...)
-	rdbs := []redis.UniversalClient{client.Redis()}
-	for _, node := range f.Nodes()[1:] {
-		rdbs = append(rdbs, client.Connect(node, opts...))
-	}
+	client, rdbs := f.AddQuorumClient(process, opts...)
 	for i, rdb := range rdbs {
 		rdb.AddHook(hooks[i])
 	}
