@@ -56,17 +56,6 @@ func whiteboardTest(t *testing.T, scenario func(w *sim.World, n *sim.Node, a, b 
 	})
 }
 
-// commandTimes returns when Redis received each command.
-func commandTimes(w *sim.World) []time.Duration {
-	var times []time.Duration
-	for _, event := range w.History().Events {
-		if event.Kind == sim.Command {
-			times = append(times, event.At)
-		}
-	}
-	return times
-}
-
 func TestWhiteboardHandsOver(t *testing.T) {
 	inBothStages(t, func(t *testing.T, lock stage) {
 		whiteboardTest(t, func(w *sim.World, n *sim.Node, a, b *sim.Client) {
@@ -155,7 +144,7 @@ func TestWhiteboardRetriesWithJitter(t *testing.T) {
 			w.AdvanceTo(5 * time.Second)
 			delays := map[time.Duration]bool{}
 			var previous time.Duration
-			for _, at := range commandTimes(w) {
+			for _, at := range w.History().CommandTimes() {
 				delays[at-previous] = true
 				previous = at
 			}

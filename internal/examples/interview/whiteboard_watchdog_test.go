@@ -125,9 +125,9 @@ func TestWhiteboardStopsRenewingAfterALoss(t *testing.T) {
 			err := withRenewedLock(context.Background(), a.Redis(), key, func(ctx context.Context) error {
 				cause(n)
 				<-ctx.Done()
-				before := commandTimes(w)
+				before := w.History().CommandTimes()
 				time.Sleep(time.Minute)
-				assert.Equal(t, before, commandTimes(w), loss)
+				assert.Equal(t, before, w.History().CommandTimes(), loss)
 				return nil
 			})
 			assert.ErrorIs(t, err, errLost, loss)
@@ -145,6 +145,6 @@ func TestWhiteboardStopsWhenTheWorkReturns(t *testing.T) {
 		assert.NoError(t, err)
 		assert.Error(t, workCtx.Err())
 		w.AdvanceTo(time.Minute)
-		assert.Len(t, commandTimes(w), 2, "the acquire and the release")
+		assert.Len(t, w.History().CommandTimes(), 2, "the acquire and the release")
 	})
 }
