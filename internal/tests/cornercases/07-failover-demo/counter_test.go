@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
@@ -54,12 +53,9 @@ func slotOf(key string) int64 {
 
 func TestCounterKeyIsUniqueAndSharesLockSlot(t *testing.T) {
 	require.Equal(t, int64(12739), slotOf("123456789"), "the check value of CRC16 XMODEM")
-	server := miniredis.RunT(t)
 	seen := map[string]bool{}
 	for _, name := range bracedNames {
-		rdb := redis.NewClient(&redis.Options{Addr: server.Addr()})
-		lock, counter := keysOf(t, rdb, name)
-		require.NoError(t, rdb.Close())
+		lock, counter := keysOf(t, startMiniredis(t), name)
 		require.Equal(t, "lock:"+name, lock)
 		require.Equal(t, slotOf(lock), slotOf(counter), "%s and %s", lock, counter)
 		require.NotContains(t, seen, counter)
