@@ -32,7 +32,7 @@ func TestJudges(t *testing.T) {
 	for _, ch := range repotest.Real(t).Chapters {
 		t.Run(ch.Number, func(t *testing.T) {
 			require.NotEmpty(t, mistakes[ch.Number])
-			e := load(t, ch.Number)
+			e := load(t, repotest.Real(t), ch.Number)
 			all := candidates(t, e)
 			pkg := func(i int) string { return fmt.Sprintf("Ch%s_%d", ch.Number, i) }
 			for i, c := range all {
@@ -104,7 +104,7 @@ func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
 func TestMistakesApply(t *testing.T) {
 	var names []string
 	for number, list := range mistakes {
-		e := load(t, number)
+		e := load(t, repotest.Real(t), number)
 		for _, m := range list {
 			m.apply(t, e.reference)
 			names = append(names, m.name)

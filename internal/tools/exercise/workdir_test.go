@@ -18,16 +18,14 @@ const renameAdvice = `rename "_exercise" to "exercise"`
 
 func TestWorkContinuesInTheRenamedFolder(t *testing.T) {
 	r := miniature(t, "judge Lock01{}\n\nomit secret\n\n// Odd.\nfunc Count")
-	before, err := Load(r, "01")
-	require.NoError(t, err)
+	before := load(t, r, "01")
 	var out strings.Builder
 	require.NoError(t, before.Start(&out, false))
 	assert.Contains(t, out.String(), renameAdvice)
 	write(t, before, lockFile, "package one\nfunc Count() int { return 7 }")
 
 	require.NoError(t, os.Rename(r.Path("_exercise"), r.Path("exercise")))
-	after, err := Load(r, "01")
-	require.NoError(t, err)
+	after := load(t, r, "01")
 	assert.Equal(t, before.Markdown(), after.Markdown(), "the page depends on the reader's folder")
 
 	out.Reset()
@@ -55,8 +53,7 @@ func TestLoadChoosesTheWorkFolder(t *testing.T) {
 	} {
 		r := miniature(t, "judge Lock01{}\n\nomit secret")
 		require.NoError(t, tc.files.Write(r.Root))
-		e, err := Load(r, "01")
-		require.NoError(t, err)
+		e := load(t, r, "01")
 		assert.Equal(t, tc.want, e.workDir, tc.name)
 	}
 }
@@ -93,8 +90,7 @@ func TestOneCopyGetsNoNotice(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := miniature(t, "judge Lock01{}\n\nomit secret")
 			require.NoError(t, files.Write(r.Root))
-			e, err := Load(r, "01")
-			require.NoError(t, err)
+			e := load(t, r, "01")
 			var out strings.Builder
 			e.reportIgnoredCopy(&out)
 			assert.Empty(t, out.String())
