@@ -29,6 +29,10 @@ func cachedPrice(c *sim.Client, fill func(context.Context) (string, error)) (str
 	return Cached(ctx, c.Redis(), watchdog.New(c.Redis()), priceKey, time.Hour, fill)
 }
 
+func invalidatePrice(c *sim.Client) error {
+	return Invalidate(ctx, c.Redis(), watchdog.New(c.Redis()), priceKey)
+}
+
 func fill95(context.Context) (string, error) { return "95", nil }
 
 // Ten servers miss the same entry, and only one queries the database.
@@ -85,12 +89,10 @@ func TestCachedDiscardsPartialResult(t *testing.T) {
 
 // Without a key prefix, the lock is stored in the cache entry's own key.
 func TestCachedRejectsALockOnItsOwnKey(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
-		rdb := w.AddClient("A", node).Redis()
-		locker := watchdog.New(rdb, watchdog.WithKeyPrefix(""))
+	withTwoClients(t, func(w *sim.World, node *sim.Node, a, _ *sim.Client) {
+		locker := watchdog.New(a.Redis(), watchdog.WithKeyPrefix(""))
 
-		price, err := Cached(ctx, rdb, locker, priceKey, time.Hour, fill95)
+		price, err := Cached(ctx, a.Redis(), locker, priceKey, time.Hour, fill95)
 		assert.ErrorContains(t, err, "key prefix")
 		assert.Empty(t, price)
 		assert.Empty(t, node.Value(priceKey))
@@ -125,9 +127,7 @@ func TestCachedAfterTheCallerCancels(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			timeline.Run(t, func(w *sim.World) {
-				node := w.AddNode("Redis")
-				a := w.AddClient("A", node)
+			withTwoClients(t, func(w *sim.World, node *sim.Node, a, _ *sim.Client) {
 				requestCtx, hangUp := context.WithCancel(ctx)
 				defer hangUp()
 				a.PauseAfter(resp.Named("SET"))
@@ -155,15 +155,13 @@ func TestCachedAfterTheCallerCancels(t *testing.T) {
 
 // A stores the old price after Invalidate, and cannot delete it again.
 func TestCachedAfterALossAndAPartition(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
-		a, b := w.AddClient("A", node), w.AddClient("B", node)
+	withTwoClients(t, func(w *sim.World, node *sim.Node, a, b *sim.Client) {
 		a.PauseBefore(resp.Named("SET"))
 		a.PauseBefore(resp.Extends)
 		a.Do(func() { _, _ = cachedPrice(a, fill95) })
 
 		node.Delete("lock:" + priceKey)
-		require.NoError(t, Invalidate(ctx, b.Redis(), watchdog.New(b.Redis()), priceKey))
+		require.NoError(t, invalidatePrice(b))
 		a.Resume()
 		a.Partition()
 		a.Resume()
@@ -175,14 +173,12 @@ func TestCachedAfterALossAndAPartition(t *testing.T) {
 
 // go-redis resends A's SET, and the first send arrives after Invalidate.
 func TestCachedAfterADelayedSET(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
-		a, b := w.AddClient("A", node), w.AddClient("B", node)
+	withTwoClients(t, func(w *sim.World, node *sim.Node, a, b *sim.Client) {
 		late := a.DeliverLate(resp.Named("SET"))
 		_, err := cachedPrice(a, fill95)
 		require.NoError(t, err)
 		require.Equal(t, time.Hour, node.TTL(priceKey))
-		require.NoError(t, Invalidate(ctx, b.Redis(), watchdog.New(b.Redis()), priceKey))
+		require.NoError(t, invalidatePrice(b))
 
 		late.Deliver()
 		require.Equal(t, "95", node.Value(priceKey))
@@ -195,13 +191,11 @@ func TestCachedAfterADelayedSET(t *testing.T) {
 func TestCachedAfterADelayedConfirmation(t *testing.T) {
 	for _, next := range []string{"", "80"} {
 		t.Run("the entry is "+cmp.Or(next, "missing"), func(t *testing.T) {
-			timeline.Run(t, func(w *sim.World) {
-				node := w.AddNode("Redis")
-				a, b := w.AddClient("A", node), w.AddClient("B", node)
+			withTwoClients(t, func(w *sim.World, node *sim.Node, a, b *sim.Client) {
 				late := a.DeliverLate(resp.Named("confirm"))
 				_, err := cachedPrice(a, fill95)
 				require.NoError(t, err)
-				require.NoError(t, Invalidate(ctx, b.Redis(), watchdog.New(b.Redis()), priceKey))
+				require.NoError(t, invalidatePrice(b))
 				if next != "" {
 					node.Set(priceKey, next, time.Minute)
 				}
@@ -240,9 +234,7 @@ func TestCachedDoesNotConfirmAnUnansweredSET(t *testing.T) {
 
 // A crash before the confirmation must not let an entry outlive a short TTL.
 func TestCachedNeverStoresForLongerThanAsked(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
-		a := w.AddClient("A", node)
+	withTwoClients(t, func(w *sim.World, node *sim.Node, a, _ *sim.Client) {
 		a.CrashAfter(resp.Named("SET"))
 		a.Do(func() {
 			_, _ = Cached(ctx, a.Redis(), watchdog.New(a.Redis()), priceKey, time.Second, fill95)
@@ -254,10 +246,8 @@ func TestCachedNeverStoresForLongerThanAsked(t *testing.T) {
 func TestCachedSetsTheTTL(t *testing.T) {
 	for _, ttl := range []time.Duration{0, time.Second, 5 * time.Second, time.Hour} {
 		t.Run(ttl.String(), func(t *testing.T) {
-			timeline.Run(t, func(w *sim.World) {
-				node := w.AddNode("Redis")
-				rdb := w.AddClient("A", node).Redis()
-				_, err := Cached(ctx, rdb, watchdog.New(rdb), priceKey, ttl, fill95)
+			withTwoClients(t, func(w *sim.World, node *sim.Node, a, _ *sim.Client) {
+				_, err := Cached(ctx, a.Redis(), watchdog.New(a.Redis()), priceKey, ttl, fill95)
 				require.NoError(t, err)
 				assert.Equal(t, "95", node.Value(priceKey))
 				assert.Equal(t, cmp.Or(ttl, sim.Forever), node.TTL(priceKey))
@@ -268,10 +258,9 @@ func TestCachedSetsTheTTL(t *testing.T) {
 
 // A negative TTL, as from time.Until of a past time, means that the value has already expired.
 func TestCachedDoesNotStoreAnExpiredValue(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
-		rdb := w.AddClient("A", node).Redis()
-		price, err := Cached(ctx, rdb, watchdog.New(rdb), priceKey, -time.Second, fill95)
+	withTwoClients(t, func(w *sim.World, node *sim.Node, a, _ *sim.Client) {
+		locker := watchdog.New(a.Redis())
+		price, err := Cached(ctx, a.Redis(), locker, priceKey, -time.Second, fill95)
 		require.NoError(t, err)
 		assert.Equal(t, "95", price)
 		assert.Empty(t, node.Value(priceKey))
@@ -285,9 +274,7 @@ func TestCachedWithASlowConfirmation(t *testing.T) {
 		6 * time.Second: 0,
 	} {
 		t.Run(delay.String(), func(t *testing.T) {
-			timeline.Run(t, func(w *sim.World) {
-				node := w.AddNode("Redis")
-				a := w.AddClient("A", node)
+			withTwoClients(t, func(w *sim.World, node *sim.Node, a, _ *sim.Client) {
 				a.PauseBefore(resp.Named("confirm"))
 				var price string
 				var err error
@@ -335,9 +322,7 @@ func TestInvalidateDuringAFill(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			timeline.Run(t, func(w *sim.World) {
-				node := w.AddNode("Redis")
-				a, b := w.AddClient("A", node), w.AddClient("B", node)
+			withTwoClients(t, func(w *sim.World, node *sim.Node, a, b *sim.Client) {
 				var price atomic.Int32
 				price.Store(95)
 				slowFill := func(context.Context) (string, error) {
@@ -372,26 +357,22 @@ func TestInvalidateDuringAFill(t *testing.T) {
 }
 
 func TestInvalidateOutwaitsACrashedFill(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
-		a, b := w.AddClient("A", node), w.AddClient("B", node)
+	withTwoClients(t, func(w *sim.World, node *sim.Node, a, b *sim.Client) {
 		a.CrashAfter(resp.Named("confirm"))
 		a.Do(func() { _, _ = cachedPrice(a, fill95) })
 		require.Equal(t, time.Hour, node.TTL(priceKey))
 		require.NotEmpty(t, node.Value("lock:"+priceKey))
 
-		assert.NoError(t, Invalidate(ctx, b.Redis(), watchdog.New(b.Redis()), priceKey))
+		assert.NoError(t, invalidatePrice(b))
 		assert.Empty(t, node.Value(priceKey))
 	})
 }
 
 func TestInvalidateReportsAHungFill(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
+	withTwoClients(t, func(w *sim.World, node *sim.Node, a, _ *sim.Client) {
 		node.Set("lock:"+priceKey, "a hung fill", time.Hour)
 		node.Set(priceKey, "95", time.Hour)
-		rdb := w.AddClient("A", node).Redis()
-		assert.ErrorIs(t, Invalidate(ctx, rdb, watchdog.New(rdb), priceKey), watchdog.ErrNotAcquired)
+		assert.ErrorIs(t, invalidatePrice(a), watchdog.ErrNotAcquired)
 		assert.Equal(t, time.Minute, w.Now())
 		assert.Empty(t, node.Value(priceKey), "the DEL must not share the wait's deadline")
 	})
@@ -410,14 +391,12 @@ func TestInvalidateOnAFullRedis(t *testing.T) {
 
 // The lock retries for longer than go-redis does, so a DEL before the lock would fail.
 func TestInvalidateRidesOutARestart(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
+	withTwoClients(t, func(w *sim.World, node *sim.Node, a, _ *sim.Client) {
 		node.Set(priceKey, "95", time.Hour)
-		rdb := w.AddClient("A", node).Redis()
 		node.FailCommands("LOADING Redis is loading the dataset in memory")
 		time.AfterFunc(time.Second, node.Recover)
 
-		assert.NoError(t, Invalidate(ctx, rdb, watchdog.New(rdb), priceKey))
+		assert.NoError(t, invalidatePrice(a))
 		assert.Empty(t, node.Value(priceKey))
 	})
 }
@@ -425,10 +404,8 @@ func TestInvalidateRidesOutARestart(t *testing.T) {
 // B reads the entry just before A acquires its lock. If A had already deleted the entry, B would
 // fill it, and A would delete the new value.
 func TestInvalidateCausesOneFill(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
+	withTwoClients(t, func(w *sim.World, node *sim.Node, a, b *sim.Client) {
 		node.Set(priceKey, "95", time.Hour)
-		a, b := w.AddClient("A", node), w.AddClient("B", node)
 		fills := 0
 		fill := func(context.Context) (string, error) {
 			fills++
@@ -436,7 +413,7 @@ func TestInvalidateCausesOneFill(t *testing.T) {
 		}
 		a.PauseBefore(resp.Named("acquire"))
 		a.Do(func() {
-			assert.NoError(t, Invalidate(ctx, a.Redis(), watchdog.New(a.Redis()), priceKey))
+			assert.NoError(t, invalidatePrice(a))
 		})
 		_, err := cachedPrice(b, fill)
 		require.NoError(t, err)
@@ -452,8 +429,7 @@ func TestInvalidateCausesOneFill(t *testing.T) {
 func TestInvalidateOnABrokenConnection(t *testing.T) {
 	testenv.BreakAtEachCommand(t, func(trial testenv.Trial) {
 		trial.Node.Set(priceKey, "95", time.Hour)
-		rdb := trial.Client.Redis()
-		assert.NoError(trial, Invalidate(ctx, rdb, watchdog.New(rdb), priceKey))
+		assert.NoError(trial, invalidatePrice(trial.Client))
 		assert.Empty(trial, trial.Node.Value(priceKey))
 		assert.Empty(trial, trial.Node.Value("lock:"+priceKey))
 	})

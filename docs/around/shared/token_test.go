@@ -263,13 +263,11 @@ func nthWrite(n int) resp.Match {
 // A pauses before each write while B refreshes. The provider does not rotate the refresh token.
 func TestAccessTokenOfAPausedHolderIsNotServedAfterItExpires(t *testing.T) {
 	for write := 1; write <= 2; write++ {
-		timeline.Run(t, func(w *sim.World) {
-			node := w.AddNode("Redis")
+		withTwoClients(t, func(w *sim.World, node *sim.Node, a, b *sim.Client) {
 			node.Set(refreshKey, "refresh 1", 0)
 			refresh := func(context.Context, string) (Tokens, error) {
 				return Tokens{Access: fmt.Sprint("issued at ", w.Now()), Lasts: time.Minute}, nil
 			}
-			a, b := w.AddClient("A", node), w.AddClient("B", node).Redis()
 			locker := watchdog.New(w.AddClient("A's lock", node).Redis())
 			a.PauseBefore(nthWrite(write))
 			a.Do(func() { _, _ = AccessToken(ctx, a.Redis(), locker, "shop", refresh) })
@@ -277,7 +275,7 @@ func TestAccessTokenOfAPausedHolderIsNotServedAfterItExpires(t *testing.T) {
 
 			w.AdvanceTo(40 * time.Second)
 			node.Delete("lock:shop")
-			_, err := AccessToken(ctx, b, watchdog.New(b), "shop", refresh)
+			_, err := AccessToken(ctx, b.Redis(), watchdog.New(b.Redis()), "shop", refresh)
 			require.NoError(t, err)
 			a.Resume()
 			w.AdvanceTo(time.Minute)
@@ -333,10 +331,8 @@ func slowRefresh(d time.Duration) func(context.Context, string) (Tokens, error) 
 func TestAccessTokenIsStoredAfterTheCallerGivesUp(t *testing.T) {
 	for _, reason := range []string{"cancellation", "deadline"} {
 		t.Run(reason, func(t *testing.T) {
-			timeline.Run(t, func(w *sim.World) {
-				node := w.AddNode("Redis")
+			withTwoClients(t, func(w *sim.World, node *sim.Node, a, _ *sim.Client) {
 				node.Set(refreshKey, "refresh 1", time.Hour)
-				a := w.AddClient("A", node)
 				requestCtx, hangUp := context.WithTimeout(ctx, time.Second)
 				defer hangUp()
 				a.Do(func() {
@@ -360,10 +356,8 @@ func TestAccessTokenIsStoredAfterTheCallerGivesUp(t *testing.T) {
 
 // The lock is lost while A reads the refresh token, so another holder may have spent it.
 func TestAccessTokenDoesNotRefreshAfterALoss(t *testing.T) {
-	timeline.Run(t, func(w *sim.World) {
-		node := w.AddNode("Redis")
+	withTwoClients(t, func(w *sim.World, node *sim.Node, a, _ *sim.Client) {
 		node.Set(refreshKey, "refresh 1", time.Hour)
-		a := w.AddClient("A", node)
 		locker := watchdog.New(w.AddClient("A's lock", node).Redis())
 		a.PauseAfter(func(args []string) bool {
 			return resp.Name(args) == "GET" && args[1] == refreshKey
