@@ -294,8 +294,7 @@ func TestCachedWithASlowConfirmation(t *testing.T) {
 func TestCachedWhileItsSlotMigrates(t *testing.T) {
 	const key = "search:{}"
 	cluster := redistest.StartCluster(t)
-	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{cluster.Primary.Addr()}})
-	t.Cleanup(func() { _ = rdb.Close() })
+	rdb := cluster.Client(t)
 	locker := watchdog.New(redistest.Start(t).Client(t), watchdog.WithRequestTimeout(5*time.Second))
 
 	cluster.BeginMigration(key)

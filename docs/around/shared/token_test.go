@@ -162,10 +162,9 @@ func TestAccessTokenUnderAnACL(t *testing.T) {
 	rules := []string{"on", ">" + redistest.Password, "~{shop}:*", "+eval", "+get", "+set"}
 	require.NoError(t, admin.ACLSetUser(ctx, "shop", rules...).Err())
 	require.NoError(t, admin.Set(ctx, refreshKey, "refresh 1", 8*time.Hour).Err())
-	rdb := redis.NewClient(&redis.Options{
+	rdb := redistest.NewClient(t, &redis.Options{
 		Addr: server.Addr(), Username: "shop", Password: redistest.Password,
 	})
-	t.Cleanup(func() { _ = rdb.Close() })
 	locker := watchdog.New(admin, watchdog.WithRequestTimeout(5*time.Second))
 
 	_, err := AccessToken(ctx, rdb, locker, "shop", func(context.Context, string) (Tokens, error) {
@@ -444,8 +443,7 @@ func TestAccessTokenIsStoredAfterALoss(t *testing.T) {
 // While a slot migrates, Redis rejects a script if only one of its two keys exists.
 func TestAccessTokenWhileItsSlotMigrates(t *testing.T) {
 	cluster := redistest.StartCluster(t)
-	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{cluster.Primary.Addr()}})
-	t.Cleanup(func() { _ = rdb.Close() })
+	rdb := cluster.Client(t)
 	locker := watchdog.New(cluster.Primary.Client(t), watchdog.WithRequestTimeout(5*time.Second))
 	require.NoError(t, rdb.Set(ctx, refreshKey, "refresh", 0).Err())
 	refresh := func(_ context.Context, token string) (Tokens, error) {

@@ -3,6 +3,8 @@ package redistest
 import (
 	"fmt"
 	"strconv"
+
+	"github.com/redis/go-redis/v9"
 )
 
 // lastSlot is the highest hash slot of a Redis Cluster.
@@ -77,6 +79,11 @@ func (c Config) startClusterNode(t T, others []*Server) *Server {
 		other.do("CLUSTER", "MEET", "127.0.0.1", node.port, busPort)
 	}
 	return node
+}
+
+// Client returns a new client that starts from Primary. It is closed when the test ends.
+func (c *Cluster) Client(t T) *redis.ClusterClient {
+	return NewClusterClient(t, &redis.ClusterOptions{Addrs: []string{c.Primary.Addr()}})
 }
 
 // AddTarget adds a primary without slots, as when a cluster grows, and makes it the Target.

@@ -62,7 +62,7 @@ func TestNestedRollbackDuringAMigration(t *testing.T) {
 		}
 		return err
 	}
-	rdb := newClusterClient(t, f.source)
+	rdb := f.cluster.Client(t)
 	rdb.AddHook(sim.HookFunc(cancelAfterAcquire))
 
 	_, err := newReentrant(rdb).TryLock(nestedCtx, "order:1", time.Hour)
@@ -81,6 +81,7 @@ func TestNestedRollbackDuringAMigration(t *testing.T) {
 // migratingHold is an outer hold of production lock 05. Its slot has begun to migrate, and its key
 // is still on the source.
 type migratingHold struct {
+	cluster  *redistest.Cluster
 	source   *redis.Client
 	locker   *reentrant.Locker
 	ownerCtx context.Context
@@ -91,13 +92,13 @@ type migratingHold struct {
 func holdDuringMigration(t *testing.T) migratingHold {
 	cluster := redistest.StartCluster(t)
 	source := cluster.Primary.Client(t)
-	locker := newReentrant(newClusterClient(t, source))
+	locker := newReentrant(cluster.Client(t))
 	ownerCtx := reentrant.WithOwner(ctx)
 	outer, err := locker.TryLock(ownerCtx, "order:1", time.Hour)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = outer.Unlock(ctx) })
 	cluster.BeginMigration(lockKey)
-	return migratingHold{source, locker, ownerCtx, outer, source.Get(ctx, lockKey).Val()}
+	return migratingHold{cluster, source, locker, ownerCtx, outer, source.Get(ctx, lockKey).Val()}
 }
 
 func (f migratingHold) assertOnlyOuterHoldRemains(t *testing.T) {
@@ -112,10 +113,4 @@ func (f migratingHold) assertOnlyOuterHoldRemains(t *testing.T) {
 
 func newReentrant(rdb redis.UniversalClient) *reentrant.Locker {
 	return reentrant.New(rdb, reentrant.WithRequestTimeout(requestTimeout))
-}
-
-// newClusterClient returns a client of the cluster to which node belongs.
-func newClusterClient(t *testing.T, node *redis.Client) *redis.ClusterClient {
-	opts := &redis.ClusterOptions{Addrs: []string{node.Options().Addr}}
-	return redistest.NewClusterClient(t, opts)
 }

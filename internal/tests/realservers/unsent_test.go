@@ -91,8 +91,7 @@ func TestPrimaryMarkedAsFailed(t *testing.T) {
 func TestClientOfTheWrongKind(t *testing.T) {
 	t.Parallel()
 	clusterNode := redistest.Start(t, "--cluster-enabled", "yes")
-	otherDatabase := redis.NewClient(&redis.Options{Addr: clusterNode.Addr(), DB: 1})
-	defer otherDatabase.Close()
+	otherDatabase := redistest.NewClient(t, &redis.Options{Addr: clusterNode.Addr(), DB: 1})
 
 	for name, rdb := range map[string]redis.UniversalClient{
 		"a ClusterClient on a standalone server": newCountingClient(t, redistest.Start(t)),

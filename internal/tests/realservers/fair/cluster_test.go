@@ -3,7 +3,6 @@ package fair_test
 import (
 	"testing"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/04-watchdog/fair"
@@ -11,7 +10,8 @@ import (
 )
 
 func TestQueueWorksOnACluster(t *testing.T) {
-	cluster, rdb := startCluster(t)
+	cluster := redistest.StartCluster(t)
+	rdb := cluster.Client(t)
 	locker := fair.New(rdb)
 
 	t.Run("the queue is in the lock's slot", func(t *testing.T) {
@@ -31,10 +31,4 @@ func TestQueueWorksOnACluster(t *testing.T) {
 		cluster.BeginMigration(lockKey)
 		require.NoError(t, held.Unlock(ctx))
 	})
-}
-
-func startCluster(t *testing.T) (*redistest.Cluster, *redis.ClusterClient) {
-	cluster := redistest.StartCluster(t)
-	opts := &redis.ClusterOptions{Addrs: []string{cluster.Primary.Addr()}}
-	return cluster, redistest.NewClusterClient(t, opts)
 }

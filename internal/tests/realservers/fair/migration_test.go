@@ -12,12 +12,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/04-watchdog/fair"
+	"example.com/redislock/internal/harness/redistest"
 )
 
 func TestLockWaitsBehindExpiredWaitersDuringAMigration(t *testing.T) {
 	t.Parallel()
-	cluster, rdb := startCluster(t)
-	locker := fair.New(rdb, fair.WithRequestTimeout(slack))
+	cluster := redistest.StartCluster(t)
+	locker := fair.New(cluster.Client(t), fair.WithRequestTimeout(slack))
 	source := cluster.Primary.Client(t)
 	held := mustLock(t, locker)
 	addEntry(t, source, "a:1", expiredEntry)
@@ -38,8 +39,8 @@ func TestLockWaitsBehindExpiredWaitersDuringAMigration(t *testing.T) {
 
 func TestUnlockMeetsAnExpiredWaiterDuringAMigration(t *testing.T) {
 	t.Parallel()
-	cluster, rdb := startCluster(t)
-	locker := fair.New(rdb, fair.WithRequestTimeout(slack))
+	cluster := redistest.StartCluster(t)
+	locker := fair.New(cluster.Client(t), fair.WithRequestTimeout(slack))
 	source := cluster.Primary.Client(t)
 	held := mustLock(t, locker)
 	addEntry(t, source, "a:1", expiredEntry)
@@ -52,8 +53,8 @@ func TestUnlockMeetsAnExpiredWaiterDuringAMigration(t *testing.T) {
 // A late duplicate of the holder's earlier attempt has queued it again. Unlock removes that entry.
 func TestUnlockEmptiesTheQueueDuringAMigration(t *testing.T) {
 	t.Parallel()
-	cluster, rdb := startCluster(t)
-	locker := fair.New(rdb, fair.WithRequestTimeout(slack))
+	cluster := redistest.StartCluster(t)
+	locker := fair.New(cluster.Client(t), fair.WithRequestTimeout(slack))
 	source := cluster.Primary.Client(t)
 	first := mustLock(t, locker)
 	acquired := make(chan *fair.Lock, 1)
