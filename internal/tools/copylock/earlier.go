@@ -14,7 +14,7 @@ import (
 func (d destination) earlierCopy() (manifest, error) {
 	text, err := gosource.ReadText(d.path(manifestFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return manifest{prefix: defaultPrefix}, nil
+		return manifest{prefix: defaultPrefix, checksums: map[string]string{}}, nil
 	}
 	if err != nil {
 		return manifest{}, err

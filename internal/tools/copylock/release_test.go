@@ -6,13 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"example.com/redislock/internal/tools/gosource"
 	"example.com/redislock/internal/tools/repo/repotest"
 )
 
-func TestChangelogHasNumberedReleasesNewestFirst(t *testing.T) {
+func TestReleasesAreNumberedNewestFirstAndListed(t *testing.T) {
 	text := repotest.ReadFile(t, repotest.Real(t).Path("CHANGELOG.md"))
 	var titles []string
 	for _, line := range gosource.Lines(text) {
@@ -23,16 +22,9 @@ func TestChangelogHasNumberedReleasesNewestFirst(t *testing.T) {
 	releases := titles[:len(titles)-1] // The last section is for older copies.
 	for i, title := range releases {
 		assert.Regexp(t, fmt.Sprintf(`^Release %d \(\d{4}-\d\d-\d\d\)$`, len(releases)-i), title)
-	}
-}
-
-// A release cannot list its own commit, so the top section need not be listed yet.
-func TestEveryEarlierReleaseIsListed(t *testing.T) {
-	latest, _, err := readChangelog(repotest.Real(t), 0)
-	require.NoError(t, err)
-	for release := 1; release <= latest; release++ {
-		if _, above, _ := readChangelog(repotest.Real(t), release); len(above) > 0 {
-			assert.Contains(t, releaseCommits, release, "add its commit in ancestor.go")
+		// A release cannot list its own commit, so the top section need not be listed yet.
+		if i > 0 || strings.Contains(text, "\n## Unreleased") {
+			assert.Contains(t, releaseCommits, len(releases)-i, "add its commit in ancestor.go")
 		}
 	}
 }
