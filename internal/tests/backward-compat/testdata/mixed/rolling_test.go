@@ -97,8 +97,7 @@ func onRealServers(t *testing.T, nodes int, pairs []pair) {
 
 func connect(t *testing.T, addrs []string) (clients []redis.UniversalClient) {
 	for _, addr := range addrs {
-		rdb := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: 30 * time.Second})
-		t.Cleanup(func() { _ = rdb.Close() })
+		rdb := redistest.NewClient(t, &redis.Options{Addr: addr, ReadTimeout: 30 * time.Second})
 		clients = append(clients, rdb)
 	}
 	return clients
