@@ -16,6 +16,11 @@ import (
 	failover "example.com/redislock/07-failover-demo"
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
+	v5ch03 "example.com/redislock/released/09e3805/03-safe-release"
+	v5ch04 "example.com/redislock/released/09e3805/04-watchdog"
+	v5ch05 "example.com/redislock/released/09e3805/05-reentrant"
+	v5ch06 "example.com/redislock/released/09e3805/06-redlock"
+	v5ch07 "example.com/redislock/released/09e3805/07-failover-demo"
 	v4ch03 "example.com/redislock/released/4683477/03-safe-release"
 	v4ch04 "example.com/redislock/released/4683477/04-watchdog"
 	v4ch05 "example.com/redislock/released/4683477/05-reentrant"
@@ -26,11 +31,6 @@ import (
 	v3ch05 "example.com/redislock/released/c1459f7/05-reentrant"
 	v3ch06 "example.com/redislock/released/c1459f7/06-redlock"
 	v3ch07 "example.com/redislock/released/c1459f7/07-failover-demo"
-	v5ch03 "example.com/redislock/released/d46bb6d/03-safe-release"
-	v5ch04 "example.com/redislock/released/d46bb6d/04-watchdog"
-	v5ch05 "example.com/redislock/released/d46bb6d/05-reentrant"
-	v5ch06 "example.com/redislock/released/d46bb6d/06-redlock"
-	v5ch07 "example.com/redislock/released/d46bb6d/07-failover-demo"
 )
 
 type work = func(context.Context) error
