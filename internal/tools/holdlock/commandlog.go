@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 
 	"github.com/redis/go-redis/v9"
@@ -32,6 +33,9 @@ func (h *holder) logRenewals(prefix string) sim.HookFunc {
 		}
 		reply := cmd.(interface{ Val() any })
 		switch {
+		case err != nil && h.chapter.Nodes > 1 && errors.Is(err, ctx.Err()):
+			// In 06 and 07, only broadcast's timeouts cancel a command's context.
+			h.log.Printf("%srenewal failed: the node did not reply in time", prefix)
 		case err != nil:
 			h.log.Printf("%srenewal failed: %v", prefix, err)
 		case reply.Val() == int64(1):

@@ -17,10 +17,15 @@ import (
 // startHolder runs a holder on a simulated client. interrupt acts as Ctrl-C and returns the log.
 func startHolder(t *testing.T, name string, client *sim.Client) (interrupt func() string) {
 	t.Helper()
+	return startHolderOn(t, name, client, []redis.UniversalClient{client.Redis()})
+}
+
+func startHolderOn(t *testing.T, name string, client *sim.Client,
+	nodes []redis.UniversalClient) (interrupt func() string) {
+	t.Helper()
 	chapter, err := findChapter(name)
 	require.NoError(t, err)
 	var out strings.Builder
-	nodes := []redis.UniversalClient{client.Redis()}
 	h, err := newHolder(chapter, nodes, defaultTTL, log.New(&out, "", 0))
 	require.NoError(t, err)
 
@@ -74,6 +79,25 @@ func TestLogOfHolderThatLosesTheLock(t *testing.T) {
 
 				w.AdvanceTo(12 * time.Second)
 				assert.Regexp(t, "(?s)"+want, interruptA())
+			})
+		})
+	}
+}
+
+// broadcast cancels the command to a node that is down, which is not the user's Ctrl-C.
+func TestLogOfANodeThatIsDown(t *testing.T) {
+	for _, name := range []string{"06", "07"} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(w *sim.World) {
+				w.AddNodes(3)
+				client, nodes := w.AddQuorumClient("A")
+				interrupt := startHolderOn(t, name, client, nodes)
+				w.Nodes()[2].Crash()
+				w.AdvanceTo(5 * time.Second)
+
+				out := interrupt()
+				assert.Contains(t, out, "N3: renewal failed: the node did not reply in time\n")
+				assert.NotContains(t, out, "context")
 			})
 		})
 	}
