@@ -47,7 +47,7 @@ func TestMajorityLost(t *testing.T) {
 			a, b := acquireWithBareQuorum(s)
 
 			s.At(4).N(2).Crash()
-			b.At(25).TryLock() // Busy: N1 still has A's key.
+			b.At(25.6).TryLock() // Busy: A is still renewing its key on N1.
 			a.At(35).Unlock()
 			b.At(36).TryLock()
 			s.At(37) // B waits a moment for N2's reply.

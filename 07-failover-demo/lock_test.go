@@ -490,6 +490,81 @@ func TestHungNodeDelaysButDoesNotBlock(t *testing.T) {
 	})
 }
 
+// A majority gets quorumTimeout to reply, and not only nodeTimeout.
+func TestSlowMajorityIsNotAnOutage(t *testing.T) {
+	simulate(t, func(t *testing.T, _ []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		for _, rdb := range nodes {
+			intercept(t, rdb, "eval", func(send func() error) error {
+				defer time.Sleep(600 * time.Millisecond)
+				return send()
+			})
+		}
+		lease, err := failover.TryLock(t.Context(), nodes, name, ttl)
+		if assert.NoError(t, err) {
+			assert.NoError(t, lease.Unlock(t.Context()))
+		}
+		time.Sleep(time.Second) // for any reply that is still in flight
+	})
+}
+
+// A node that fails may still have the key, so it must not count as a refusal. The first node is
+// down during the acquire, and the second during the renewal at 10 s.
+func TestRollingRestartKeepsTheLock(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		servers[0].SetError("ERR out of order")
+		lease, err := failover.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+		for _, server := range servers {
+			server.SetError("ERR out of order")
+			elapse(servers, 5*time.Second)
+			server.SetError("")
+			elapse(servers, 3*time.Second)
+		}
+		elapse(servers, 2*ttl)
+
+		assert.NoError(t, context.Cause(lease.Context()))
+		assert.Equal(t, 2, countKeys(servers), "the lock had no vote to spare")
+		assert.NoError(t, lease.Unlock(t.Context()))
+	})
+}
+
+// All nodes stall during the renewal at 10 s. The last to resume is too late to vote, and it is one
+// of the two that have the key.
+func TestBriefStallKeepsABareMajority(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		resume := time.Now().Add(10500 * time.Millisecond)
+		for i, at := range []time.Time{resume, resume, resume.Add(300 * time.Millisecond)} {
+			intercept(t, nodes[i], "-- renew", func(send func() error) error {
+				time.Sleep(time.Until(at))
+				return send()
+			})
+		}
+		lease, err := failover.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+		servers[0].Del(key)
+		elapse(servers, 2*ttl)
+
+		assert.NoError(t, context.Cause(lease.Context()))
+		assert.NoError(t, lease.Unlock(t.Context()))
+	})
+}
+
+// At every renewal, one node refuses, one fails and one votes.
+func TestUndecidedRenewalKeepsTheOldDeadline(t *testing.T) {
+	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {
+		lease, err := failover.TryLock(t.Context(), nodes, name, ttl)
+		require.NoError(t, err)
+		servers[0].Del(key)
+		servers[1].SetError("ERR out of order")
+
+		elapse(servers, ttl-time.Second)
+		assert.NoError(t, context.Cause(lease.Context()), "before the deadline")
+		time.Sleep(700 * time.Millisecond)
+		assert.Same(t, failover.ErrLost, context.Cause(lease.Context()), "after the deadline")
+		assert.ErrorIs(t, lease.Unlock(t.Context()), failover.ErrLost)
+	})
+}
+
 // The second holder cannot reach the node that had counted to 5, so it relies on the settle round.
 func TestFenceIncreasesWhicheverNodeIsDown(t *testing.T) {
 	simulate(t, func(t *testing.T, servers []*miniredis.Miniredis, nodes []redis.UniversalClient) {

@@ -5,6 +5,7 @@ package limits_test
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"os"
 	"slices"
@@ -106,6 +107,15 @@ func (dialHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return n
 
 func (dialHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return next
+}
+
+// growTo adds nodes, and replaces A's lock with one on all of them.
+func (f *fixture) growTo(nodes int) {
+	for n := len(f.Nodes()) + 1; n <= nodes; n++ {
+		f.AddNode(fmt.Sprint("N", n))
+	}
+	f.a, f.rdbs = f.connect("A2")
+	f.Locker = f.chapter.New(locks.Options{}, f.rdbs...)
 }
 
 // mustLock acquires the lock for A.

@@ -30,6 +30,18 @@ func TestBriefStallOfEveryNodeFailsNoCall(t *testing.T) {
 	}
 }
 
+// The 250 ms must not start at the second reply, because two of five nodes are no majority.
+func TestBriefStallOfThreeOfFiveNodesFailsNoCall(t *testing.T) {
+	forEach(t, chapters(6, 7), func(f *fixture) {
+		f.growTo(5)
+		for _, node := range f.Nodes()[2:] {
+			node.Hang()
+			time.AfterFunc(600*ms, node.Resume)
+		}
+		assert.NoError(f, f.Do(ctx, name, ttl, nothing))
+	})
+}
+
 // The acquires fill the pool, so a rollback is sent only if the stall ends before its timeout.
 func TestLongStallOfEveryNodeLeavesLocksBusy(t *testing.T) {
 	for stall, wantLeft := range map[time.Duration]int{1900 * ms: 0, 2100 * ms: 3 * poolSize} {

@@ -1,4 +1,5 @@
 // A correct solution that contacts the nodes one by one, with a shorter timeout and a wider margin.
+// It does not count the nodes that failed, which the exercise allows.
 
 package alternative
 
@@ -11,7 +12,7 @@ import (
 )
 
 func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string,
-	keys []string, args ...any) (votes []int64, err error) {
+	keys []string, args ...any) (votes []int64, failed int, err error) {
 	replies := 0
 	for _, node := range nodes {
 		ctx, cancel := context.WithCancel(ctx)
@@ -30,9 +31,9 @@ func broadcast(ctx context.Context, nodes []redis.UniversalClient, script string
 		cancel()
 	}
 	if replies < quorum(nodes) {
-		return votes, errors.New("outage")
+		return votes, 0, errors.New("outage")
 	}
-	return votes, nil
+	return votes, 0, nil
 }
 
 func quorum(nodes []redis.UniversalClient) int { return (len(nodes) + 2) / 2 }
@@ -40,7 +41,7 @@ func quorum(nodes []redis.UniversalClient) int { return (len(nodes) + 2) / 2 }
 func Acquire(ctx context.Context, nodes []redis.UniversalClient, key, token string,
 	ttl time.Duration) (time.Time, bool, error) {
 	deadline := time.Now().Add(ttl * 95 / 100)
-	votes, err := broadcast(ctx, nodes, acquireScript, []string{key}, token, ttl.Milliseconds())
+	votes, _, err := broadcast(ctx, nodes, acquireScript, []string{key}, token, ttl.Milliseconds())
 	if time.Now().After(deadline) {
 		err = errLateReply
 	} else if len(votes) >= quorum(nodes) {
@@ -51,6 +52,6 @@ func Acquire(ctx context.Context, nodes []redis.UniversalClient, key, token stri
 }
 
 func Release(ctx context.Context, nodes []redis.UniversalClient, key, token string) (bool, error) {
-	votes, err := broadcast(ctx, nodes, releaseScript, []string{key}, token)
+	votes, _, err := broadcast(ctx, nodes, releaseScript, []string{key}, token)
 	return len(votes) >= quorum(nodes), err
 }
