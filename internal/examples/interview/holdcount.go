@@ -8,7 +8,7 @@ local locked = redis.call('EXISTS', key) == 1
 local mine = redis.call('HEXISTS', key, owner) == 1
 if locked and not mine then return redis.call('PTTL', key) end
 redis.call('HINCRBY', key, owner, 1)
-redis.call('PEXPIRE', key, ttl)
+if redis.call('PTTL', key) < tonumber(ttl) then redis.call('PEXPIRE', key, ttl) end
 return nil`
 
 // releaseCountScript releases one hold. The last release deletes the key and wakes the waiters.

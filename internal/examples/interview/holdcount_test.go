@@ -33,7 +33,18 @@ func TestHoldCountTellsAWaiterTheTTL(t *testing.T) {
 	require.Equal(t, 20*time.Second, requireBusy(t, rdb, "B"))
 
 	requireAcquired(t, rdb, "A")
-	require.Equal(t, ttl, requireBusy(t, rdb, "B"), "a nested acquire resets the TTL")
+	require.Equal(t, ttl, requireBusy(t, rdb, "B"), "a nested acquire extends the TTL")
+}
+
+// The outer hold relies on its 30 s, whatever a nested call asks for.
+func TestHoldCountNeverShortensTheTTL(t *testing.T) {
+	server, rdb := connect(t)
+	requireAcquired(t, rdb, "A")
+	nested := rdb.Eval(t.Context(), acquireCountScript, []string{key}, "A", 500)
+	require.ErrorIs(t, nested.Err(), redis.Nil)
+
+	server.FastForward(time.Second)
+	require.Equal(t, ttl-time.Second, requireBusy(t, rdb, "B"))
 }
 
 func TestHoldCountSparesTheNextHolder(t *testing.T) {
