@@ -18,7 +18,7 @@ var errSold = errors.New("already sold")
 var errStale = errors.New("write rejected: a later holder has read or written the seat")
 
 // sell sells a seat at most once, to a buyer whose ID is unique and not empty. After any error but
-// errSold, call it again to learn the outcome.
+// errSold, call it again to complete the sale.
 func sell(ctx context.Context, nodes []redis.UniversalClient, db *redis.Client,
 	buyer string) error {
 	const seat, ttl = "seat:12A", 30 * time.Second
