@@ -63,12 +63,14 @@ func TestOneVoteBesideADeadNodeIsABusyLock(t *testing.T) {
 // N2 stays down. A renews its key on N1 until its deadline, and B needs that node.
 func TestLongOutageLosesABareMajority(t *testing.T) {
 	forEach(t, chapters(6, 7), func(f *fixture) {
-		err := f.doWithoutN3(func(ctx context.Context) error {
+		err := f.doWithoutN3(func(workCtx context.Context) error {
 			f.Nodes()[1].Crash()
-			f.AdvanceTo(29 * time.Second)
+			f.AdvanceTo(28 * time.Second)
+			assert.NoError(f, workCtx.Err())
+			assert.Greater(f, f.Nodes()[0].TTL(key), 25*time.Second)
 			_, err := f.rival().TryLock(ctx, name, ttl)
 			assert.ErrorIs(f, err, f.chapter.ErrNotAcquired)
-			<-ctx.Done()
+			<-workCtx.Done()
 			assert.Equal(f, 29*time.Second, f.elapsed())
 			return nil
 		})
