@@ -93,9 +93,11 @@ func TestBareMajorityFailsAReleaseBesideADeadNode(t *testing.T) {
 // B acquires on N2 and N3. N3 then hangs, and for all that A knows, it may have A's key.
 func TestSilentNodeHidesALossUntilTheDeadline(t *testing.T) {
 	forEach(t, chapters(6, 7), func(f *fixture) {
+		rivalEntered := false
 		err := f.doWithoutN3(func(workCtx context.Context) error {
 			f.Nodes()[1].RestartEmpty()
 			return f.rival().Do(ctx, name, ttl, func(rivalCtx context.Context) error {
+				rivalEntered = true
 				f.Nodes()[2].Hang()
 				<-workCtx.Done()
 				assert.Equal(f, 29*time.Second, f.elapsed())
@@ -103,6 +105,7 @@ func TestSilentNodeHidesALossUntilTheDeadline(t *testing.T) {
 				return nil
 			})
 		})
+		assert.True(f, rivalEntered, "B acquires while A is in the critical section")
 		assert.ErrorIs(f, err, f.chapter.ErrLockLost)
 	})
 }
