@@ -19,8 +19,9 @@
 //
 //   - Mutual exclusion until [Lock.Context] is cancelled.
 //   - If renewals fail, the context is cancelled before the key can expire. If the key is deleted
-//     or overwritten, it is cancelled at the next renewal. With the default options, an outage that
-//     ends two seconds before the deadline does not cost the lock.
+//     or overwritten, it is cancelled at the next renewal, or at the deadline if nodes that are
+//     down or silent could complete the majority. With the default options, an outage that ends two
+//     seconds before the deadline does not cost the lock.
 //   - Calls return soon after their context is done, even if Redis hangs. Only an Unlock whose
 //     context was done beforehand takes up to two seconds.
 //   - Unlock never deletes another client's key, even if commands are delayed, lost or duplicated.

@@ -11,8 +11,8 @@
 //   - Renewals do not recreate a missing key, so a lock is lost when a majority of the nodes have
 //     each lost or missed it, even at different times. An outage can cost a node its key if it
 //     lasts at least a third of the TTL, or if the node misses an Extend to a longer TTL.
-//   - The winner of a contended lock may have a bare majority, and then tolerates no failure of
-//     those nodes for as long as it holds the lock.
+//   - The winner of a contended lock may have a bare majority. It then loses the lock if one of
+//     those nodes stays down until the deadline, and Unlock can fail while that node is down.
 //   - After a split vote, an attempt gives the remaining nodes 500 ms to reply. A slower node
 //     cannot outvote a leftover key, which then blocks the lock until it expires. With a request
 //     timeout below the default, even a faster node can fail to. splitvote.go has the rules.
