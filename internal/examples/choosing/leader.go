@@ -10,10 +10,13 @@ import (
 
 // lead campaigns until ctx is cancelled, and runs work whenever this process is the leader.
 // Losing the leadership cancels work's context.
-func lead(ctx context.Context, locker *watchdog.Locker, work func(context.Context) error) {
+// Give each job its own name, because only one process leads under a name.
+func lead(
+	ctx context.Context, locker *watchdog.Locker, name string, work func(context.Context) error,
+) {
 	for ctx.Err() == nil {
-		err := locker.Do(ctx, "leader", 15*time.Second, work)
-		log.Printf("not the leader: %v", err)
+		err := locker.Do(ctx, name, 15*time.Second, work)
+		log.Printf("not the leader for %q: %v", name, err)
 		// Pause for longer than a standby's backoff, or a leader that keeps failing is re-elected.
 		select {
 		case <-ctx.Done():

@@ -35,7 +35,7 @@ func TestOneLeaderAtATime(t *testing.T) {
 		startCandidate := func(name string) *sim.Client {
 			client := w.AddClient(name, node)
 			client.Enqueue(func() {
-				lead(ctx, watchdog.New(client.Redis()), func(ctx context.Context) error {
+				lead(ctx, watchdog.New(client.Redis()), "leader", func(ctx context.Context) error {
 					record(name + " leads")
 					<-ctx.Done()
 					record(name + " stops")
@@ -60,6 +60,40 @@ func TestOneLeaderAtATime(t *testing.T) {
 	assert.Equal(t, []string{"A leads", "A stops", "B leads", "partition heals", "B stops"}, events)
 }
 
+// Two processes campaign for the same two jobs. Each job must run in exactly one of them.
+func TestEachNameHasItsOwnLeader(t *testing.T) {
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(io.Discard)
+	timeline.Run(t, func(w *sim.World) {
+		node := w.AddNode("Redis")
+		ctx, cancel := context.WithCancel(ctx)
+		started := make(chan string, 10)
+		var candidates sync.WaitGroup
+		for _, process := range []string{"A", "B"} {
+			locker := watchdog.New(w.AddClient(process, node).Redis(), leaderBackoff)
+			for _, name := range []string{"leader", "billing"} {
+				candidates.Go(func() {
+					lead(ctx, locker, name, func(ctx context.Context) error {
+						started <- name
+						<-ctx.Done()
+						return nil
+					})
+				})
+			}
+		}
+		w.AdvanceTo(time.Minute)
+
+		var running []string
+		for len(started) > 0 {
+			running = append(running, <-started)
+		}
+		assert.ElementsMatch(w, []string{"leader", "billing"}, running)
+		assert.NotEmpty(w, node.Value("lock:leader"))
+		cancel()
+		candidates.Wait()
+	})
+}
+
 // Each term ends in an error. With the page's backoff, the standby must get the next one.
 func TestFailingLeaderIsReplaced(t *testing.T) {
 	defer log.SetOutput(log.Writer())
@@ -74,7 +108,7 @@ func TestFailingLeaderIsReplaced(t *testing.T) {
 			rdb := w.AddClient(name, node).Redis()
 			locker := watchdog.New(rdb, leaderBackoff)
 			candidates.Go(func() {
-				lead(ctx, locker, func(context.Context) error {
+				lead(ctx, locker, "leader", func(context.Context) error {
 					terms <- name
 					time.Sleep(20 * time.Second)
 					return assert.AnError

@@ -10,15 +10,16 @@ import (
 	lock "example.com/redislock/04-watchdog"
 )
 
-// runNightly runs job unless the run for date, such as "2026-12-18", is claimed or done.
+// runNightly runs the named job unless its run for date, such as "2026-12-18", is claimed or done.
 // A job that stops early must return an error, or its run is recorded as done.
 func runNightly(
-	ctx context.Context, rdb redis.UniversalClient, date string, job func(context.Context) error,
+	ctx context.Context, rdb redis.UniversalClient, name, date string,
+	job func(context.Context) error,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, 50*time.Minute) // stop before the claim expires
 	defer cancel()
 
-	key := "report:" + date
+	key := name + ":" + date
 	_, claimed, err := lock.Acquire(ctx, rdb, key, rand.Text(), time.Hour)
 	if err != nil || !claimed {
 		return err

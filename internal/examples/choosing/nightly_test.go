@@ -18,7 +18,7 @@ func TestNightlyJobRunsOnce(t *testing.T) {
 	rdb := connect(t, server.Addr())
 	runs := 0
 	trigger := func(date string, result error) error {
-		return runNightly(ctx, rdb, date, func(context.Context) error {
+		return runNightly(ctx, rdb, "report", date, func(context.Context) error {
 			runs++
 			return result
 		})
@@ -43,6 +43,25 @@ func TestNightlyJobRunsOnce(t *testing.T) {
 	require.Equal(t, 3, runs, "a completed run is not repeated")
 }
 
+func TestNightlyJobsDoNotExcludeEachOther(t *testing.T) {
+	server := miniredis.RunT(t)
+	rdb := connect(t, server.Addr())
+	for _, date := range []string{"2026-12-18", "2026-12-19", "2026-12-20"} {
+		var ran []string
+		for range 3 { // pods
+			for _, name := range []string{"report", "invoices"} {
+				require.NoError(t, runNightly(ctx, rdb, name, date, func(context.Context) error {
+					ran = append(ran, name)
+					return nil
+				}))
+			}
+		}
+		assert.Equal(t, []string{"report", "invoices"}, ran, date)
+		server.CheckGet(t, "report:"+date, "done")
+		server.FastForward(24 * time.Hour)
+	}
+}
+
 func TestNightlyJobFinishesDuringShutdown(t *testing.T) {
 	server := miniredis.RunT(t)
 	rdb := connect(t, server.Addr())
@@ -54,9 +73,9 @@ func TestNightlyJobFinishesDuringShutdown(t *testing.T) {
 		return nil
 	}
 
-	require.NoError(t, runNightly(processCtx, rdb, "2026-12-18", job))
+	require.NoError(t, runNightly(processCtx, rdb, "report", "2026-12-18", job))
 	server.FastForward(time.Hour)
-	require.NoError(t, runNightly(ctx, rdb, "2026-12-18", job))
+	require.NoError(t, runNightly(ctx, rdb, "report", "2026-12-18", job))
 	require.Equal(t, 1, runs)
 }
 
@@ -67,7 +86,7 @@ func TestNightlyJobOnABrokenConnection(t *testing.T) {
 			runs++
 			return nil
 		}
-		assert.NoError(trial, runNightly(ctx, trial.Client.Redis(), "2026-12-18", job))
+		assert.NoError(trial, runNightly(ctx, trial.Client.Redis(), "report", "2026-12-18", job))
 		assert.Equal(trial, 1, runs)
 		assert.Equal(trial, "done", trial.Node.Value("report:2026-12-18"))
 	})

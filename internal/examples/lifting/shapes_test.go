@@ -133,7 +133,7 @@ func TestLeaderStepsDownAndReportsTheLoss(t *testing.T) {
 		var candidates sync.WaitGroup
 		for _, c := range []*sim.Client{a, b} {
 			candidates.Go(func() {
-				lead(ctx, c.Redis().(*redis.Client), func(ctx context.Context) error {
+				lead(ctx, c.Redis().(*redis.Client), "leader", func(ctx context.Context) error {
 					events <- c.Name() + " leads"
 					<-ctx.Done()
 					events <- c.Name() + " stops"
@@ -158,6 +158,34 @@ func TestLeaderStepsDownAndReportsTheLoss(t *testing.T) {
 	assert.Equal(t, 1, strings.Count(logged.String(), "ERROR leadership lost"), logged.String())
 }
 
+// Each of two jobs has two candidates, and must run in exactly one of them.
+func TestEachNameHasItsOwnLeader(t *testing.T) {
+	simulate(t, func(w *sim.World, node *sim.Node, rdb *redis.Client) {
+		ctx, shutDown := context.WithCancel(context.Background())
+		started := make(chan string, 10)
+		var candidates sync.WaitGroup
+		for _, name := range []string{"leader", "billing", "leader", "billing"} {
+			candidates.Go(func() {
+				lead(ctx, rdb, name, func(ctx context.Context) error {
+					started <- name
+					<-ctx.Done()
+					return nil
+				})
+			})
+		}
+		w.AdvanceTo(time.Minute)
+
+		var running []string
+		for len(started) > 0 {
+			running = append(running, <-started)
+		}
+		assert.ElementsMatch(w, []string{"leader", "billing"}, running)
+		assert.NotEmpty(w, node.Value("lock:leader"))
+		shutDown()
+		candidates.Wait()
+	})
+}
+
 // Each term ends in an error, and the leader must then let the standby have a turn.
 func TestFailingLeaderIsReplaced(t *testing.T) {
 	defer log.SetOutput(log.Writer())
@@ -169,7 +197,7 @@ func TestFailingLeaderIsReplaced(t *testing.T) {
 		var candidates sync.WaitGroup
 		for _, name := range []string{"A", "B"} {
 			candidates.Go(func() {
-				lead(ctx, rdb, func(context.Context) error {
+				lead(ctx, rdb, "leader", func(context.Context) error {
 					terms <- name
 					time.Sleep(20 * time.Second)
 					return assert.AnError
