@@ -17,7 +17,7 @@ import (
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
 	v4fair "example.com/redislock/released/4683477/04-watchdog/fair"
-	v5fair "example.com/redislock/released/a938b7f/04-watchdog/fair"
+	v5fair "example.com/redislock/released/571eac1/04-watchdog/fair"
 	v3fair "example.com/redislock/released/c1459f7/04-watchdog/fair"
 	v2fair "example.com/redislock/released/e31c5a0/04-watchdog/fair"
 )

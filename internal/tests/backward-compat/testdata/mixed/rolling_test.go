@@ -17,8 +17,8 @@ import (
 	"example.com/redislock/internal/harness/sim"
 	"example.com/redislock/internal/harness/sim/timeline"
 	v4ch07 "example.com/redislock/released/4683477/07-failover-demo/production"
+	v5ch07 "example.com/redislock/released/571eac1/07-failover-demo/production"
 	v1ch07 "example.com/redislock/released/9324c4e/07-failover-demo"
-	v5ch07 "example.com/redislock/released/a938b7f/07-failover-demo/production"
 	v3ch07 "example.com/redislock/released/c1459f7/07-failover-demo/production"
 	v2ch07 "example.com/redislock/released/e31c5a0/07-failover-demo"
 )
