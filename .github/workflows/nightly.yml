@@ -1,5 +1,6 @@
-# Runs all of .ci/run with the slow tests at full size, with the latest Redis, Valkey and go-redis,
-# and with the oldest supported Go for the copied locks. Also checks for known vulnerabilities.
+# Runs all of .ci/run with the slow tests at full size, with conda-forge's newest Redis and Valkey,
+# with the latest go-redis, and with the oldest supported Go for the copied locks. Also checks for
+# known vulnerabilities.
 name: nightly
 on:
   schedule:

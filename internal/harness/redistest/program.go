@@ -66,10 +66,14 @@ func NeedVersion(t T, oldest, feature string) {
 		t.Fatalf("redistest: read the server's version: %v", err)
 	}
 	_, number, _ := strings.Cut(installed, " ")
-	if slices.Compare(parseVersion(number), parseVersion(oldest)) < 0 {
+	if isOlder(number, oldest) {
 		SkipOrFail(t, requireRedis,
 			fmt.Sprintf("no Redis %s or later for %s: found %s", oldest, feature, installed))
 	}
+}
+
+func isOlder(number, than string) bool {
+	return slices.Compare(parseVersion(number), parseVersion(than)) < 0
 }
 
 func parseVersion(number string) []int {
@@ -81,8 +85,14 @@ func parseVersion(number string) []int {
 // Version returns the server's name and version, such as "redis-server 7.0.15".
 func Version() (string, error) {
 	path, _ := Available()
-	out, err := exec.Command(path, "--version").Output() // "Redis server v=7.0.15 sha=..."
-	_, rest, _ := strings.Cut(string(out), " v=")
-	number, _, _ := strings.Cut(rest, " ")
+	_, number, err := readVersion(path)
 	return filepath.Base(path) + " " + number, err
+}
+
+// readVersion returns what a server program calls itself, such as "Redis server" and "7.0.15".
+func readVersion(path string) (product, number string, err error) {
+	out, err := exec.Command(path, "--version").Output() // "Redis server v=7.0.15 sha=..."
+	product, rest, _ := strings.Cut(string(out), " v=")
+	number, _, _ = strings.Cut(rest, " ")
+	return product, number, err
 }

@@ -129,7 +129,28 @@ func (s *Server) start() error {
 		"--save", "", "--appendonly", "no",
 		"--repl-diskless-sync-delay", "0", // or a new replica would wait five seconds
 	)
-	return s.run(append(args, s.config.Args...), "Ready to accept connections")
+	busArgs, err := s.clusterBusArgs()
+	if err != nil {
+		return err
+	}
+	return s.run(slices.Concat(args, busArgs, s.config.Args), "Ready to accept connections")
+}
+
+// clusterBusArgs lets a cluster node start without TLS, which Redis refuses by default since 8.12.
+// That is safe, because the node listens only on loopback. Redis 7 and Valkey reject the option,
+// and Valkey is often installed as redis-server.
+func (s *Server) clusterBusArgs() ([]string, error) {
+	if !slices.Contains(s.config.Args, "--cluster-enabled") {
+		return nil, nil
+	}
+	product, number, err := readVersion(s.path)
+	if err != nil {
+		return nil, fmt.Errorf("read the server's version: %w", err)
+	}
+	if product != "Redis server" || isOlder(number, "8.11") { // 8.12-rc1 prints 8.11.240
+		return nil, nil
+	}
+	return []string{"--cluster-bus-port-protected-mode", "no"}, nil
 }
 
 // run launches the process and waits until it has printed readyText.
