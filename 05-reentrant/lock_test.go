@@ -387,6 +387,19 @@ func TestNestedHoldNeverShortensTheTTL(t *testing.T) {
 	})
 }
 
+// The nested hold's deadline counts from its own TTL, so the key must last that long.
+func TestNestedHoldRaisesAShorterTTL(t *testing.T) {
+	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
+		err := reentrant.Do(t.Context(), rdb, name, ttl, func(ctx context.Context) error {
+			return reentrant.Do(ctx, rdb, name, time.Hour, func(context.Context) error {
+				assert.Equal(t, time.Hour, server.TTL(key))
+				return nil
+			})
+		})
+		assert.NoError(t, err)
+	})
+}
+
 func TestOldHoldCannotReleaseItsOwnersNewLock(t *testing.T) {
 	simulate(t, func(t *testing.T, server *miniredis.Miniredis, rdb *redis.Client) {
 		_, _, err := reentrant.Acquire(t.Context(), rdb, key, "owner", "old", ttl)

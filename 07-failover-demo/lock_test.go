@@ -699,6 +699,20 @@ func TestStorageRejectsTokensBelowTheHighestSeen(t *testing.T) {
 	assert.Equal(t, "third", read(11))
 }
 
+// A holder can pause for any length of time before it writes.
+func TestStorageNeverForgetsAFence(t *testing.T) {
+	const century = 100 * 365 * 24 * time.Hour
+	server := miniredis.RunT(t)
+	storage := connect(t, server)
+	_, err := failover.Write(t.Context(), storage, name, "current", 9)
+	require.NoError(t, err)
+
+	server.FastForward(century)
+	accepted, err := failover.Write(t.Context(), storage, name, "stale", 8)
+	require.NoError(t, err)
+	assert.False(t, accepted)
+}
+
 // go-redis has resent the first write, and the network delivers the original after the second.
 func TestDelayedDuplicateDoesNotUndoTheNextWrite(t *testing.T) {
 	storage := connect(t, miniredis.RunT(t))

@@ -61,6 +61,13 @@ func TestReentryNeverShortensOuterLease(t *testing.T) {
 	assert.Equal(t, time.Hour, server.TTL(key), "after the inner release")
 }
 
+// The inner lock's deadline counts from its own TTL, so the key must last that long.
+func TestReentryRaisesShorterOuterTTL(t *testing.T) {
+	server, client := coretest.StartRedis(t)
+	lockTwice(t, suite.NewLocker(t, client), ttl-time.Second)
+	assert.Equal(t, ttl, server.TTL(key))
+}
+
 // A hold counter would be decremented twice here, releasing the outer lock too.
 func TestReentryReleaseIsIdempotent(t *testing.T) {
 	_, client := coretest.StartRedis(t)

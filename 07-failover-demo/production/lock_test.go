@@ -147,6 +147,17 @@ func TestGuardRejectsLowerTokens(t *testing.T) {
 	assert.Error(t, guard.Write(ctx, "order:2", "paid", 0), "tokens start at 1")
 }
 
+// A holder can pause for any length of time before it writes.
+func TestGuardNeverForgetsItsToken(t *testing.T) {
+	const century = 100 * 365 * 24 * time.Hour
+	server, client := coretest.StartRedis(t)
+	guard := failover.NewGuard(client)
+	require.NoError(t, guard.Write(t.Context(), name, "paid", 9))
+
+	server.FastForward(century)
+	assert.ErrorIs(t, guard.Write(t.Context(), name, "cancelled", 8), failover.ErrStale)
+}
+
 // ErrStale means that nothing was stored, which a rejected retry cannot prove.
 func TestGuardReportsUnknownOutcomeAfterLostReply(t *testing.T) {
 	server, client := coretest.StartRedis(t)

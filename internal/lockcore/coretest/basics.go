@@ -27,10 +27,12 @@ func (s Suite[K, L, O]) RunBasics(t *testing.T) {
 	t.Run("LockRetriesWhileRedisIsLoading", s.lockRetriesWhileRedisIsLoading)
 	t.Run("UnlockReportsExpiry", s.unlockReportsExpiry)
 	t.Run("UnlockKeepsNextHoldersLock", s.unlockKeepsNextHoldersLock)
+	t.Run("UnlockTellsHoldersWithOneNameApart", s.unlockTellsHoldersWithOneNameApart)
 	t.Run("UnlockWorksWithCancelledContext", s.unlockWorksWithCancelledContext)
 	t.Run("UnlockCanBeRetriedAfterRedisError", s.unlockCanBeRetriedAfterRedisError)
 	t.Run("UnlockIsUnconfirmedAfterLostReply", s.unlockIsUnconfirmedAfterLostReply)
 	t.Run("DoHoldsLockDuringWork", s.doHoldsLockDuringWork)
+	t.Run("DoSkipsWorkAfterUnknownOutcome", s.doSkipsWorkAfterUnknownOutcome)
 	t.Run("DoReturnsWorkAndUnlockErrors", s.doReturnsWorkAndUnlockErrors)
 	t.Run("DoReleasesOnPanic", s.doReleasesOnPanic)
 	t.Run("KeyPrefixReplacesDefault", s.keyPrefixReplacesDefault)
@@ -188,6 +190,18 @@ func (s Suite[K, L, O]) unlockKeepsNextHoldersLock(t *testing.T) {
 	assert.NoError(t, next.Unlock(t.Context()))
 }
 
+// A holder's name is not a token: one process can acquire the same lock again.
+func (s Suite[K, L, O]) unlockTellsHoldersWithOneNameApart(t *testing.T) {
+	server, client := StartRedis(t)
+	locker := s.NewLocker(t, client, s.WithHolder("pod-7"))
+	stale := s.MustLock(t, locker)
+	server.FastForward(TTL)
+	s.MustLock(t, locker)
+
+	assert.ErrorIs(t, stale.Unlock(t.Context()), lockcore.ErrStolen)
+	assert.True(t, server.Exists(Key))
+}
+
 // A deferred Unlock often runs after the request's context has been cancelled.
 func (s Suite[K, L, O]) unlockWorksWithCancelledContext(t *testing.T) {
 	server, client := StartRedis(t)
@@ -233,6 +247,18 @@ func (s Suite[K, L, O]) doHoldsLockDuringWork(t *testing.T) {
 	})
 	assert.NoError(t, err)
 	assert.False(t, server.Exists(Key))
+}
+
+// A bare ERR leaves the outcome unknown, because a proxy may send it after forwarding the command.
+func (s Suite[K, L, O]) doSkipsWorkAfterUnknownOutcome(t *testing.T) {
+	server, client := StartRedis(t)
+	server.SetError("ERR unavailable")
+
+	err := s.NewLocker(t, client).Do(t.Context(), Name, TTL, func(context.Context) error {
+		t.Error("the work ran without the lock")
+		return nil
+	})
+	assert.ErrorContains(t, err, "unavailable")
 }
 
 func (s Suite[K, L, O]) doReturnsWorkAndUnlockErrors(t *testing.T) {

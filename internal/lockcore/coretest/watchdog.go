@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/alicebob/miniredis/v2"
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -20,10 +21,12 @@ func (s Suite[K, L, O]) RunWatchdog(t *testing.T) {
 	t.Run("TryLockRejectsInvalidRenewal", s.tryLockRejectsInvalidRenewal)
 	t.Run("TryLockTimesOutWhenRedisHangs", s.tryLockTimesOutWhenRedisHangs)
 	t.Run("DoCancelsWorkWhenLockIsLost", s.doCancelsWorkWhenLockIsLost)
+	t.Run("DoHoldsLockUntilCancelledWorkReturns", s.doHoldsLockUntilCancelledWorkReturns)
 	t.Run("WatchdogRenewsUntilUnlock", s.watchdogRenewsUntilUnlock)
 	t.Run("WatchdogCancelsContextDuringOutage", s.watchdogCancelsContextDuringOutage)
 	t.Run("WatchdogStopsAtMaxHold", s.watchdogStopsAtMaxHold)
 	t.Run("DeadlineCountsFromSendTime", s.deadlineCountsFromSendTime)
+	t.Run("DeadlineCountsFromFirstSend", s.deadlineCountsFromFirstSend)
 	t.Run("ExtendMovesTTLAndDeadline", s.extendMovesTTLAndDeadline)
 	t.Run("ExtendShortensDeadlineBeforeSending", s.extendShortensDeadlineBeforeSending)
 	t.Run("ExtendKeepsNextHoldersTTL", s.extendKeepsNextHoldersTTL)
@@ -66,14 +69,27 @@ func (s Suite[K, L, O]) doCancelsWorkWhenLockIsLost(t *testing.T) {
 	assert.False(t, server.Exists(Key), "a renewal must not recreate the key")
 }
 
+// Cancellation only asks the work to stop. Until it has, it needs the lock.
+func (s Suite[K, L, O]) doHoldsLockUntilCancelledWorkReturns(t *testing.T) {
+	server, client := StartRedis(t)
+	locker := s.NewLocker(t, client, s.WithRenewEvery(Tick))
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+
+	err := locker.Do(ctx, Name, TTL, func(context.Context) error {
+		cancel()
+		awaitRenewals(t, server)
+		return nil
+	})
+	assert.NoError(t, err)
+	assert.False(t, server.Exists(Key))
+}
+
 func (s Suite[K, L, O]) watchdogRenewsUntilUnlock(t *testing.T) {
 	server, client := StartRedis(t)
 	lock := s.mustLockRenewed(t, s.NewLocker(t, client, s.WithRenewEvery(Tick)))
 
-	for range 3 {
-		server.FastForward(TTL / 2)
-		require.Eventually(t, func() bool { return server.TTL(Key) == TTL }, WaitFor, Tick)
-	}
+	awaitRenewals(t, server)
 	assert.NoError(t, lock.Context().Err())
 
 	require.NoError(t, lock.Unlock(t.Context()))
@@ -106,12 +122,23 @@ func (s Suite[K, L, O]) watchdogStopsAtMaxHold(t *testing.T) {
 
 // Redis may start the TTL as soon as a command is sent, however long the reply takes.
 func (s Suite[K, L, O]) deadlineCountsFromSendTime(t *testing.T) {
+	s.checkDeadlines(t, func(send func() error) error { return send() })
+}
+
+// A send whose reply is lost may have started the TTL, so a resend must not move the deadline.
+func (s Suite[K, L, O]) deadlineCountsFromFirstSend(t *testing.T) {
+	s.checkDeadlines(t, LoseReply)
+}
+
+// checkDeadlines passes the first send of an acquire and of a renewal to deliver, and checks that
+// the deadline counts from that send.
+func (s Suite[K, L, O]) checkDeadlines(t *testing.T, deliver func(send func() error) error) {
 	const margin = TTL/100 + 2*time.Millisecond
 	_, client := StartRedis(t)
 	var sent time.Time
 	recordSendTime := func(send func() error) error {
 		sent = time.Now()
-		return send()
+		return deliver(send)
 	}
 
 	Intercept(t, client, "eval", recordSendTime)
@@ -182,6 +209,17 @@ func renewed(lock Lock) renewedLock { return lock.(renewedLock) }
 func (s Suite[K, L, O]) mustLockRenewed(t *testing.T, locker K) renewedLock {
 	t.Helper()
 	return renewed(s.MustLock(t, locker))
+}
+
+// awaitRenewals lets more than a TTL pass in Redis, and requires that renewals keep the key.
+func awaitRenewals(t *testing.T, server *miniredis.Miniredis) {
+	t.Helper()
+	renewedOrGone := func() bool { return server.TTL(Key) == TTL || !server.Exists(Key) }
+	for range 3 {
+		server.FastForward(TTL / 2)
+		require.Eventually(t, renewedOrGone, WaitFor, Tick)
+		require.True(t, server.Exists(Key), "the key is gone, although the holder is still working")
+	}
 }
 
 func awaitDone(t *testing.T, ctx context.Context) {
