@@ -12,6 +12,7 @@ import (
 
 // runNightly runs the named job unless its run for date, such as "2026-12-18", is claimed or done.
 // A job that stops early must return an error, or its run is recorded as done.
+// A nil result does not mean that the job has finished, so put dependent steps into one job.
 func runNightly(
 	ctx context.Context, rdb redis.UniversalClient, name, date string,
 	job func(context.Context) error,
@@ -19,7 +20,7 @@ func runNightly(
 	ctx, cancel := context.WithTimeout(ctx, 50*time.Minute) // stop before the claim expires
 	defer cancel()
 
-	key := name + ":" + date
+	key := name + ":nightly:" + date
 	_, claimed, err := lock.Acquire(ctx, rdb, key, rand.Text(), time.Hour)
 	if err != nil || !claimed {
 		return err

@@ -57,9 +57,30 @@ func TestNightlyJobsDoNotExcludeEachOther(t *testing.T) {
 			}
 		}
 		assert.Equal(t, []string{"report", "invoices"}, ran, date)
-		server.CheckGet(t, "report:"+date, "done")
+		server.CheckGet(t, "report:nightly:"+date, "done")
 		server.FastForward(24 * time.Hour)
 	}
+}
+
+// An application is likely to name its own data after the job and the date, too.
+func TestNightlyJobLeavesTheApplicationsKeyAlone(t *testing.T) {
+	const date, key = "2026-12-18", "invoices:2026-12-18"
+	server := miniredis.RunT(t)
+	rdb := connect(t, server.Addr())
+	job := func(ctx context.Context) error { return rdb.Set(ctx, key, "result", 0).Err() }
+
+	t.Run("the key exists before the job", func(t *testing.T) {
+		server.FlushAll()
+		require.NoError(t, server.Set(key, "17"))
+		require.NoError(t, runNightly(ctx, rdb, "invoices", date, job))
+		server.CheckGet(t, key, "result")
+	})
+	t.Run("the job creates the key", func(t *testing.T) {
+		server.FlushAll()
+		require.NoError(t, runNightly(ctx, rdb, "invoices", date, job))
+		server.CheckGet(t, key, "result")
+		assert.Zero(t, server.TTL(key))
+	})
 }
 
 func TestNightlyJobFinishesDuringShutdown(t *testing.T) {
@@ -88,6 +109,6 @@ func TestNightlyJobOnABrokenConnection(t *testing.T) {
 		}
 		assert.NoError(trial, runNightly(ctx, trial.Client.Redis(), "report", "2026-12-18", job))
 		assert.Equal(trial, 1, runs)
-		assert.Equal(trial, "done", trial.Node.Value("report:2026-12-18"))
+		assert.Equal(trial, "done", trial.Node.Value("report:nightly:2026-12-18"))
 	})
 }
