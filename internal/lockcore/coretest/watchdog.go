@@ -138,6 +138,9 @@ func (s Suite[K, L, O]) checkDeadlines(t *testing.T, deliver func(send func() er
 	var sent time.Time
 	recordSendTime := func(send func() error) error {
 		sent = time.Now()
+		for !time.Now().After(sent) { // On a coarse clock, a later time could equal sent.
+			time.Sleep(Tick)
+		}
 		return deliver(send)
 	}
 
