@@ -21,16 +21,16 @@ import (
 	v4ch05 "example.com/redislock/released/4683477/05-reentrant"
 	v4ch06 "example.com/redislock/released/4683477/06-redlock"
 	v4ch07 "example.com/redislock/released/4683477/07-failover-demo"
-	v5ch03 "example.com/redislock/released/571eac1/03-safe-release"
-	v5ch04 "example.com/redislock/released/571eac1/04-watchdog"
-	v5ch05 "example.com/redislock/released/571eac1/05-reentrant"
-	v5ch06 "example.com/redislock/released/571eac1/06-redlock"
-	v5ch07 "example.com/redislock/released/571eac1/07-failover-demo"
 	v3ch03 "example.com/redislock/released/c1459f7/03-safe-release"
 	v3ch04 "example.com/redislock/released/c1459f7/04-watchdog"
 	v3ch05 "example.com/redislock/released/c1459f7/05-reentrant"
 	v3ch06 "example.com/redislock/released/c1459f7/06-redlock"
 	v3ch07 "example.com/redislock/released/c1459f7/07-failover-demo"
+	v5ch03 "example.com/redislock/released/e48aa29/03-safe-release"
+	v5ch04 "example.com/redislock/released/e48aa29/04-watchdog"
+	v5ch05 "example.com/redislock/released/e48aa29/05-reentrant"
+	v5ch06 "example.com/redislock/released/e48aa29/06-redlock"
+	v5ch07 "example.com/redislock/released/e48aa29/07-failover-demo"
 )
 
 type work = func(context.Context) error

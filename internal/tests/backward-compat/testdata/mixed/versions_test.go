@@ -13,12 +13,6 @@ import (
 	v4ch05 "example.com/redislock/released/4683477/05-reentrant/production"
 	v4ch06 "example.com/redislock/released/4683477/06-redlock/production"
 	v4ch07 "example.com/redislock/released/4683477/07-failover-demo/production"
-	v5ch03 "example.com/redislock/released/571eac1/03-safe-release/production"
-	v5fair "example.com/redislock/released/571eac1/04-watchdog/fair"
-	v5ch04 "example.com/redislock/released/571eac1/04-watchdog/production"
-	v5ch05 "example.com/redislock/released/571eac1/05-reentrant/production"
-	v5ch06 "example.com/redislock/released/571eac1/06-redlock/production"
-	v5ch07 "example.com/redislock/released/571eac1/07-failover-demo/production"
 	v1ch03 "example.com/redislock/released/9324c4e/03-safe-release"
 	v1ch04 "example.com/redislock/released/9324c4e/04-watchdog"
 	v1ch05 "example.com/redislock/released/9324c4e/05-reentrant"
@@ -36,6 +30,12 @@ import (
 	v2ch05 "example.com/redislock/released/e31c5a0/05-reentrant"
 	v2ch06 "example.com/redislock/released/e31c5a0/06-redlock"
 	v2ch07 "example.com/redislock/released/e31c5a0/07-failover-demo"
+	v5ch03 "example.com/redislock/released/e48aa29/03-safe-release/production"
+	v5fair "example.com/redislock/released/e48aa29/04-watchdog/fair"
+	v5ch04 "example.com/redislock/released/e48aa29/04-watchdog/production"
+	v5ch05 "example.com/redislock/released/e48aa29/05-reentrant/production"
+	v5ch06 "example.com/redislock/released/e48aa29/06-redlock/production"
+	v5ch07 "example.com/redislock/released/e48aa29/07-failover-demo/production"
 )
 
 // version is one release of one lock.
