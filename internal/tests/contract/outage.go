@@ -170,7 +170,8 @@ var outageCases = []testCase{
 				check(err.Error(), mayWarn, dialError(err))
 			}
 			if t.Number() >= "04" {
-				check("no reply|deadline exceeded", mayWarn, tlsTo(t.realServer().Addr()))
+				const cause = "no reply|deadline exceeded|does not look like a TLS handshake"
+				check(cause, mayWarn, tlsTo(t.realServer().Addr()))
 			}
 			wg.Wait()
 		},

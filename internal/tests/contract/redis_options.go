@@ -80,7 +80,8 @@ func dialError(err error) redisOption {
 	}
 }
 
-// tlsTo connects to addr with TLS. If that is a plaintext port, the handshake times out.
+// tlsTo connects to addr with TLS. If that is a plaintext port, the handshake fails: Redis does not
+// reply, and Valkey 9.2 replies with an error in plaintext.
 func tlsTo(addr string) redisOption {
 	return func(o *redis.Options) {
 		o.Addr = addr
