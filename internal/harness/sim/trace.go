@@ -114,7 +114,7 @@ func scriptResult(reply string, lost bool) string {
 	case strings.HasPrefix(reply, "-"):
 		return "fails: " + formatReply(reply)
 	case reply == proto.Nil, reply == proto.NilResp3:
-		inLua = "nil or false" // Redis sends the same reply for both.
+		inLua = "nil, false or nothing" // Redis sends the same reply for all three.
 		inGo = "the error redis.Nil"
 	}
 	if lost {

@@ -64,8 +64,8 @@ func TestTraceOfScript(t *testing.T) {
 	const failedCommand = `INCRBY k x → {err = "` + notInteger + `"}`
 	for script, want := range map[string][]string{
 		"return 0":                 {"returns 0"},
-		"return false":             {"returns nil or false"},
-		"local unused":             {"returns nil or false"},
+		"return false":             {"returns nil, false or nothing"},
+		"local unused":             {"returns nil, false or nothing"},
 		"return {1, {'1', false}}": {`returns {1, {"1", false}}`},
 
 		`redis.call('RPUSH', 'k', '', 'a b', 'a\nb') return 1`: {

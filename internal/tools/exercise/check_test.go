@@ -73,6 +73,7 @@ func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
 	report := e.condense(output)
 	t.Log("\n" + report)
 	assert.Equal(t, c.failure == "", status == 0, "whether it is accepted")
+	assert.NotContains(t, report, "%!", "fmt could not format a value")
 	if c.failure == "" || c.failure == notImplemented {
 		assert.Contains(t, report, c.failure)
 		assert.NotRegexp(t, scriptTraces, report)

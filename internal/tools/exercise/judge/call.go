@@ -98,8 +98,8 @@ func (c *call) reportError() {
 	case errors.Is(c.err, redis.Nil):
 		c.trial.suspect("GET of a missing key gives redis.Nil, and so does a refused SET NX. " +
 			"That is not a failure, so check for it with errors.Is(err, redis.Nil).")
-		c.hintIfScript("A script gives redis.Nil when it returns nil or false. If yours should " +
-			"not, it takes the wrong branch or returns the wrong value.")
+		c.hintIfScript("A script gives redis.Nil when it returns nil, false or nothing. If yours " +
+			"should not, it lacks a return, takes the wrong branch or returns the wrong value.")
 		c.trial.fail("%s returned redis.Nil as an error.", c.name)
 	case strings.Contains(message, "NOSCRIPT"):
 		c.trial.suspect("EvalSha works only if Redis has cached the script. Use Eval or Script.Run.")
@@ -109,7 +109,7 @@ func (c *call) reportError() {
 		c.trial.suspect("The request to Redis has a mistake, or lacks a key or an argument.")
 		c.hintIfScript("In a script, KEYS and ARGV count from 1, arguments are strings, and a nil " +
 			"reply is false.")
-	case strings.Contains(message, "%!w(<nil>)"), strings.HasSuffix(message, ": <nil>"):
+	case strings.Contains(message, wrappedNil), strings.HasSuffix(message, ": <nil>"):
 		// Keep the scenario's cause: after another mistake, a correct error path can print a nil.
 		c.trial.cause += " Or the code wraps a nil error, which prints as <nil>. fmt.Errorf " +
 			"never returns nil, so call it only if err != nil."

@@ -45,7 +45,8 @@ func (s Lock02) requirements() []requirement {
 }
 
 func (s Lock02) holdsDuringWork(tr *trial) {
-	tr.suspect("Do uses another key than \"lock:\" + name, or another TTL than ttl.")
+	tr.suspect("Do uses another key than \"lock:\" + name, or another TTL than ttl. Or it " +
+		"releases before the work has run.")
 	const longTTL = 2 * time.Hour
 	j := s.doWithTTL(tr, tr.a, longTTL).expectStarted()
 	tr.expectTTL(tr.node, longTTL)

@@ -18,6 +18,7 @@ func (l lock) watchRequirements() []requirement {
 		{"Watch stops renewing when ctx is cancelled", l.stopsRenewing},
 		{"Watch survives an outage that lasts a tenth of ttl", l.survivesOutage},
 		{"Watch cancels the context as soon as a renewal is refused", l.cancelsOnLoss},
+		{"Watch cancels the context even if the lost lock is free", l.cancelsIfFree},
 		{"If Redis hangs, Watch cancels before the key expires", l.cancelsDuringHang},
 		{"If renewals fail, Watch cancels before the key expires", l.cancelsDuringOutage},
 		{"The first deadline counts from when the acquire was sent", l.countsFromStart},
@@ -144,7 +145,8 @@ func (l lock) keepsLock(tr *trial) {
 			"is too long, the loop does not repeat, or the timer fires early. Or a defer in " +
 			"Watch itself stops the ticker, or Renew gets a context that is already done.")
 	case tr.world.Now()+tr.node.TTL(key) <= firstExpiry:
-		tr.suspect("No renewal extended the key. Renew gets the wrong key, token or ttl.")
+		tr.suspect("No renewal extended the key. Renew gets the wrong key, token or ttl, or " +
+			"Watch calls Acquire instead.")
 	default:
 		tr.suspect("A successful renewal does not extend the deadline: the timer is not reset " +
 			"to the new deadline, a new timer is started without stopping the old one, or the " +
@@ -221,6 +223,19 @@ func (l lock) cancelsOnLoss(tr *trial) {
 	tr.sleep(time.Second)
 	if w.held.Err() == nil {
 		tr.fail("B held the lock when A tried to renew it, but A's context is not cancelled.")
+	}
+}
+
+func (l lock) cancelsIfFree(tr *trial) {
+	tr.suspect("Watch acquires the lock again, or treats a missing key as an error. Another " +
+		"client may have held the lock meanwhile, so call only Renew, and cancel if it is refused.")
+	w := l.acquireAndWatch(tr, tr.a.newHold())
+	w.pauseBeforeRenewal()
+	tr.node.Delete(key)
+	tr.a.Resume()
+	tr.sleep(time.Second)
+	if w.held.Err() == nil {
+		tr.fail("The key was gone when A tried to renew it, but A's context is not cancelled.")
 	}
 }
 
@@ -323,7 +338,7 @@ func (l lock) cancelsWith(errLost error) func(*trial) {
 			lose()
 			tr.sleep(ttl)
 			if cause := context.Cause(w.held); !errors.Is(cause, errLost) {
-				tr.fail("context.Cause returned %q; want ErrLost.", cause)
+				tr.fail("context.Cause returned %v; want ErrLost.", cause)
 			}
 		}
 	}

@@ -26,7 +26,11 @@ func (tr *trial) describe(problem string) string {
 	return tr.timeline() + tr.scripts() + tr.explain(problem)
 }
 
+// wrappedNil is what fmt.Errorf prints for %w if the error is nil. It looks like a bug in the judge.
+const wrappedNil = "%!w(<nil>)"
+
 func (tr *trial) explain(problem string) string {
+	problem = strings.ReplaceAll(problem, wrappedNil, "<nil>")
 	return labelled("Requirement:  ", tr.statement+".") +
 		labelled("Observed:     ", withoutScriptHash(problem)) +
 		labelled("Likely cause: ", tr.cause)
