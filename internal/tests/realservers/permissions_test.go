@@ -65,8 +65,8 @@ func TestDocumentedACLRulesConfineTheUser(t *testing.T) {
 	}
 }
 
-// Redis 7.0 reports a denial inside a script as ERR, which a proxy could have sent too. The lock
-// then treats the outcome as unknown, but must still name the cause and give up at once.
+// Redis reports a denial inside a script as ERR, which a proxy could have sent too. The lock then
+// treats the outcome as unknown, but must still name the cause and give up at once.
 func TestDenialInsideAScriptIsNotRetried(t *testing.T) {
 	t.Parallel()
 	admin := startWithUser(t, production.LockRules+" -set")
