@@ -84,7 +84,9 @@ func (c candidate) judge(t *testing.T, e *Exercise, binary, test string) {
 	rejection := rejectionParts.FindStringSubmatch(unwrapped)
 	require.NotNil(t, rejection, "the report lacks a requirement, a symptom or a cause")
 	assert.Contains(t, rejection[1], c.failure)
-	assert.Contains(t, rejection[2], causes[c.name])
+	// A learner follows the first advice, and errors.Is would only hide a missing return.
+	firstAdvice, _, _ := strings.Cut(rejection[2], "errors.Is")
+	assert.Contains(t, firstAdvice, causes[c.name], "the cause, before any advice on errors.Is")
 	if e.number == "01" {
 		assert.NotRegexp(t, "token|script|Lua", rejection[2], "chapter 01 has none of these")
 	}

@@ -56,12 +56,13 @@ func (c *call) within(timeout time.Duration) *call {
 // callTimeout is shorter than ttl, so that waiting for a busy lock is reported as such.
 const callTimeout = 10 * time.Second
 
-// Common ways to misread a reply, in Go and in Lua.
+// Common ways to misread or lose a reply, in Go and in Lua.
 const (
 	goTrap = "If you compare Result() with 0 or 1, use Int64() instead: an int64 never " +
 		"equals an int."
 	luaTrap = "In Lua, a missing key or a refused SET NX gives false, not nil, and 0 is true. " +
-		"If the script returns the wrong value, check its conditions."
+		returnTrap
+	returnTrap = "If the script returns the wrong value, check its conditions and each return."
 )
 
 // hintIfScript waits for the call. If it has sent a script, the hints follow the likely cause.
@@ -73,11 +74,20 @@ func (c *call) hintIfScript(hints ...string) *call {
 	if len(c.scripts) == 0 {
 		return c
 	}
-	if returnedZero := strings.HasSuffix(c.scripts[0].last.Text, "int64(0)"); c.ok != returnedZero {
+	scriptSucceeded := !c.scripts[0].returnedZero() && !c.scripts[0].returnedNil()
+	if c.ok == scriptSucceeded {
 		slices.Reverse(hints)
 	}
 	c.trial.cause += " " + strings.Join(hints, " ")
 	return c
+}
+
+// hintIfNil adds returnTrap to the cause of a wrong result if a script has returned nil, because Go
+// code that ignores redis.Nil hides a missing return.
+func (c *call) hintIfNil() {
+	if c.scriptReturnedNil() && !strings.Contains(c.trial.cause, returnTrap) {
+		c.trial.cause += " " + returnTrap
+	}
 }
 
 // result waits for the call, which must not return an error.
@@ -92,14 +102,18 @@ func (c *call) result() bool {
 func (c *call) reportError() {
 	message := fmt.Sprint(c.err) // Unlike Error, this survives a nil pointer.
 	// In chapter 07, a traced script may go through broadcast, which keeps only an error's text.
+	isNil := errors.Is(c.err, redis.Nil) || strings.Contains(message, redis.Nil.Error())
 	fromRedis := errors.As(c.err, new(redis.Error)) ||
 		(!c.trial.hideScripts && strings.Contains(message, "ERR "))
 	switch {
-	case errors.Is(c.err, redis.Nil):
+	case isNil && c.scriptReturnedNil():
+		c.trial.suspect("A script gives redis.Nil when it returns nil, false or nothing. If yours " +
+			"should not, it lacks a return, takes the wrong branch or returns the wrong value. " +
+			"If it should, that is not a failure, so check for it with errors.Is(err, redis.Nil).")
+		c.trial.fail("%s returned redis.Nil as an error.", c.name)
+	case isNil:
 		c.trial.suspect("GET of a missing key gives redis.Nil, and so does a refused SET NX. " +
 			"That is not a failure, so check for it with errors.Is(err, redis.Nil).")
-		c.hintIfScript("A script gives redis.Nil when it returns nil, false or nothing. If yours " +
-			"should not, it lacks a return, takes the wrong branch or returns the wrong value.")
 		c.trial.fail("%s returned redis.Nil as an error.", c.name)
 	case strings.Contains(message, "NOSCRIPT"):
 		c.trial.suspect("EvalSha works only if Redis has cached the script. Use Eval or Script.Run.")
@@ -120,6 +134,7 @@ func (c *call) reportError() {
 // expect waits for the call and checks its result.
 func (c *call) expect(want bool, reason string) {
 	if got := c.result(); got != want {
+		c.hintIfNil()
 		c.trial.fail("%s returned %t; want %t, because %s.", c.name, got, want, reason)
 	}
 }

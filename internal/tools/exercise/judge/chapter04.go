@@ -128,7 +128,7 @@ func (l lock) resetsTTL(tr *trial) {
 	value := tr.node.Value(key)
 	tr.sleep(ttl / 2)
 	h.ttl = 40500 * time.Millisecond
-	l.renew(tr, h).hintIfScript(goTrap).expect(true, "A holds the lock")
+	l.renew(tr, h).hintIfScript(goTrap, returnTrap).expect(true, "A holds the lock")
 	tr.suspect("Renew rewrites the key, or does not run PEXPIRE with ttl.Milliseconds().")
 	tr.expectTTL(tr.node, h.ttl)
 	tr.expectUnchanged(value)

@@ -289,7 +289,8 @@ func (l lock) countsFromSend(tr *trial) {
 }
 
 func (l lock) countsFromNextSend(tr *trial) {
-	tr.suspect("After an error, Watch runs other code, which notes the time after Renew returns.")
+	tr.suspect("After an error, Watch runs other code, which notes the time after Renew returns. " +
+		"Or it calls Acquire, which does not reset the TTL of a key that it finds.")
 	w := l.acquireAndWatch(tr, tr.a.newHold())
 	w.expectHeldFor(ttl + time.Second)
 	tr.delayReplies(tr.a, slowReply)

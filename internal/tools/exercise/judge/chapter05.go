@@ -64,7 +64,7 @@ func (l lock) reenters(tr *trial) {
 	tr.suspect("Acquire compares tokens instead of owners, refuses whenever the key exists, " +
 		"or misreads a reply.")
 	l.mustAcquire(tr, tr.a)
-	l.acquire(tr, tr.a.newHold()).expect(true, "the same owner holds the lock")
+	l.acquire(tr, tr.a.newHold()).hintIfScript(returnTrap).expect(true, "the same owner holds the lock")
 	l.acquire(tr, tr.b.newHold()).expect(false, "another owner holds the lock")
 }
 
@@ -77,7 +77,7 @@ func (l lock) freesAfterLastRelease(tr *trial) {
 	third := l.mustAcquire(tr, tr.a)
 	tr.sleep(ttl / 2)
 	for _, h := range []*hold{first, third} {
-		l.release(tr, h).expect(true, "this hold had not been released yet")
+		l.release(tr, h).hintIfScript(returnTrap).expect(true, "this hold had not been released yet")
 		tr.suspectLastCall()
 		l.acquire(tr, tr.b.newHold()).expect(false, "A has another hold")
 		tr.suspect("Release changes the TTL, which the other holds rely on.")

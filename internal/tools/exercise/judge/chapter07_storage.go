@@ -57,8 +57,10 @@ func (s storage) mustWrite(tr *trial, c *client, value string, fence int64) {
 // expectValue reads as the current holder.
 func (s storage) expectValue(tr *trial, want string) {
 	var got string
-	s.read(tr, tr.b, currentFence, &got).result()
+	read := s.read(tr, tr.b, currentFence, &got)
+	read.result()
 	if got != want {
+		read.hintIfNil()
 		tr.fail("B's Read returned %q; want %q.", got, want)
 	}
 }
@@ -71,7 +73,7 @@ func (s storage) storesValues(tr *trial) {
 	for _, value := range []string{"first", last} {
 		tr.suspect("Write rejects a fence equal to the highest, or stores the value but does not " +
 			"return true.")
-		write := s.write(tr, tr.b, value, currentFence).hintIfScript(goTrap)
+		write := s.write(tr, tr.b, value, currentFence).hintIfScript(goTrap, returnTrap)
 		write.expect(true, "the storage has seen no higher fence")
 		tr.suspect("Write and Read disagree on where the value is, or one of them alters it.")
 		tr.suspectLastCall()

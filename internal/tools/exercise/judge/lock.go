@@ -180,7 +180,7 @@ func (l lock) releases(tr *trial) {
 		"store what Release looks for.")
 	h := l.mustAcquire(tr, tr.a)
 	tr.suspectLastCall()
-	l.release(tr, h).hintIfScript(goTrap).expect(true, "A holds the lock")
+	l.release(tr, h).hintIfScript(goTrap, returnTrap).expect(true, "A holds the lock")
 	tr.suspect("Release deletes another key or nothing, or leaves part of the key behind.")
 	tr.suspectLastCall()
 	l.acquire(tr, tr.b.newHold()).expect(true, "A has released the lock")

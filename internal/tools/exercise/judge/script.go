@@ -16,6 +16,10 @@ type script struct {
 	runs int
 }
 
+// A trace ends with what the Go code receives.
+func (s script) returnedZero() bool { return strings.HasSuffix(s.last.Text, "int64(0)") }
+func (s script) returnedNil() bool  { return strings.HasSuffix(s.last.Text, "redis.Nil") }
+
 // keepScript stores a trace in the client's running call. A script between calls belongs to none.
 func (c *client) keepScript(trace sim.Trace) {
 	if running := c.running.Load(); running != nil {
@@ -35,6 +39,12 @@ func (c *call) addTrace(trace sim.Trace) {
 	if !trace.CacheMiss {
 		c.scripts[i].runs++
 	}
+}
+
+func (c *call) scriptReturnedNil() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.ContainsFunc(c.scripts, script.returnedNil)
 }
 
 // suspectLastCall adds the scripts of the call that was just checked to the report. Use it where a
