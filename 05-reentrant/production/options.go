@@ -66,6 +66,7 @@ func WithRequestTimeout(d time.Duration) Option {
 
 // WithMaxHold limits how long a lock can be held, so that the watchdog does not renew a stuck
 // holder's lease forever. No TTL may exceed d. The default, also selected by 0, is no limit.
+// Work that is still running at the limit can overlap the next holder.
 func WithMaxHold(d time.Duration) Option {
 	return func(l *Locker) { l.opts.MaxHold = d }
 }
