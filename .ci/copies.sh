@@ -172,7 +172,7 @@ test_lifted_lock() (
 
 test_update_keeps_keys() {
   test_update_from 46834770 1
-  test_update_from e48aa296 9
+  test_update_from e9d5efc8 10
 }
 
 # test_update_from COMMIT RELEASE lifts a lock from a release, and edits its prefix. The updated

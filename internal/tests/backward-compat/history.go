@@ -14,7 +14,7 @@ var releases = []string{
 	"e31c5a0", // holder names, and a fair queue whose release reserves the key for a waiter
 	"c1459f7", // a fair queue whose release only wakes a waiter, and each lock.go's keys
 	"4683477", // large fences, and the Guard's numbered writes
-	"e48aa29", // the latest release
+	"e9d5efc", // the latest release
 }
 
 // historyRequired reports whether missing history is a failure instead of a reason to skip.

@@ -19,7 +19,7 @@ import (
 	v4fair "example.com/redislock/released/4683477/04-watchdog/fair"
 	v3fair "example.com/redislock/released/c1459f7/04-watchdog/fair"
 	v2fair "example.com/redislock/released/e31c5a0/04-watchdog/fair"
-	v5fair "example.com/redislock/released/e48aa29/04-watchdog/fair"
+	v5fair "example.com/redislock/released/e9d5efc/04-watchdog/fair"
 )
 
 // The fair lock of e31c5a0 hands the key to the next waiter, which treats a message with its token

@@ -16,8 +16,8 @@ import (
 	"example.com/redislock/internal/harness/testenv"
 	v4ch07 "example.com/redislock/released/4683477/07-failover-demo"
 	v4production "example.com/redislock/released/4683477/07-failover-demo/production"
-	v5ch07 "example.com/redislock/released/e48aa29/07-failover-demo"
-	v5production "example.com/redislock/released/e48aa29/07-failover-demo/production"
+	v5ch07 "example.com/redislock/released/e9d5efc/07-failover-demo"
+	v5production "example.com/redislock/released/e9d5efc/07-failover-demo/production"
 )
 
 // An acquireFunc acquires lock 07 and returns the fence. It may leave the lock's key behind.

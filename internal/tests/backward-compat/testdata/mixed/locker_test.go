@@ -20,7 +20,7 @@ const (
 	v2 = "e31c5a0"
 	v3 = "c1459f7"
 	v4 = "4683477"
-	v5 = "e48aa29"
+	v5 = "e9d5efc"
 )
 
 const (

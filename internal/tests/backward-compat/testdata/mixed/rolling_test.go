@@ -20,7 +20,7 @@ import (
 	v1ch07 "example.com/redislock/released/9324c4e/07-failover-demo"
 	v3ch07 "example.com/redislock/released/c1459f7/07-failover-demo/production"
 	v2ch07 "example.com/redislock/released/e31c5a0/07-failover-demo"
-	v5ch07 "example.com/redislock/released/e48aa29/07-failover-demo/production"
+	v5ch07 "example.com/redislock/released/e9d5efc/07-failover-demo/production"
 )
 
 // The current lock and any version of it exclude each other, with or without a holder name. Each

@@ -26,11 +26,11 @@ import (
 	v3ch05 "example.com/redislock/released/c1459f7/05-reentrant"
 	v3ch06 "example.com/redislock/released/c1459f7/06-redlock"
 	v3ch07 "example.com/redislock/released/c1459f7/07-failover-demo"
-	v5ch03 "example.com/redislock/released/e48aa29/03-safe-release"
-	v5ch04 "example.com/redislock/released/e48aa29/04-watchdog"
-	v5ch05 "example.com/redislock/released/e48aa29/05-reentrant"
-	v5ch06 "example.com/redislock/released/e48aa29/06-redlock"
-	v5ch07 "example.com/redislock/released/e48aa29/07-failover-demo"
+	v5ch03 "example.com/redislock/released/e9d5efc/03-safe-release"
+	v5ch04 "example.com/redislock/released/e9d5efc/04-watchdog"
+	v5ch05 "example.com/redislock/released/e9d5efc/05-reentrant"
+	v5ch06 "example.com/redislock/released/e9d5efc/06-redlock"
+	v5ch07 "example.com/redislock/released/e9d5efc/07-failover-demo"
 )
 
 type work = func(context.Context) error

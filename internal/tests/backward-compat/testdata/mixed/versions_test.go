@@ -30,12 +30,12 @@ import (
 	v2ch05 "example.com/redislock/released/e31c5a0/05-reentrant"
 	v2ch06 "example.com/redislock/released/e31c5a0/06-redlock"
 	v2ch07 "example.com/redislock/released/e31c5a0/07-failover-demo"
-	v5ch03 "example.com/redislock/released/e48aa29/03-safe-release/production"
-	v5fair "example.com/redislock/released/e48aa29/04-watchdog/fair"
-	v5ch04 "example.com/redislock/released/e48aa29/04-watchdog/production"
-	v5ch05 "example.com/redislock/released/e48aa29/05-reentrant/production"
-	v5ch06 "example.com/redislock/released/e48aa29/06-redlock/production"
-	v5ch07 "example.com/redislock/released/e48aa29/07-failover-demo/production"
+	v5ch03 "example.com/redislock/released/e9d5efc/03-safe-release/production"
+	v5fair "example.com/redislock/released/e9d5efc/04-watchdog/fair"
+	v5ch04 "example.com/redislock/released/e9d5efc/04-watchdog/production"
+	v5ch05 "example.com/redislock/released/e9d5efc/05-reentrant/production"
+	v5ch06 "example.com/redislock/released/e9d5efc/06-redlock/production"
+	v5ch07 "example.com/redislock/released/e9d5efc/07-failover-demo/production"
 )
 
 // version is one release of one lock.
